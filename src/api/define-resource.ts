@@ -16,6 +16,8 @@ export interface Column<T> {
   /** Shown with `-o wide` only. */
   readonly wide?: boolean;
   cell(object: T, nowMs: number): Cell;
+  /** For a cell that only people can read, such as `5m` or `2/3`: the columns that programs get instead, by name. */
+  readonly values?: Readonly<Record<string, (object: T) => Cell | undefined>>;
 }
 
 /** Objects whose status is a subresource. */
@@ -118,7 +120,9 @@ export function defineResource<T extends ApiObject>(definition: ResourceDefiniti
       ...(definition.subresources ?? []),
     ],
     columns: columns.map(columnDefinition),
-    row: (object, nowMs) => columns.map((column) => column.cell(object, nowMs)),
+    valueColumns: () => columns.flatMap(toValueColumns).map(columnDefinition),
+    row: (object, nowMs, asValues) =>
+      (asValues ? columns.flatMap(toValueColumns) : columns).map((column) => column.cell(object, nowMs)),
     validate: (object, current) => [
       ...validateObjectMeta(object.metadata, namespaced, nameRule),
       ...(definition.validate?.(object, current) ?? []),
@@ -184,4 +188,13 @@ function mergeServerMetadata(next: ApiObject, current: ApiObject): ApiObject["me
 
 function columnDefinition<T>({ name, type = "string", description, wide = false }: Column<T>): ColumnDefinition {
   return { name, type, format: name === "Name" ? "name" : "", description, priority: wide ? 1 : 0 };
+}
+
+function toValueColumns<T>(column: Column<T>): readonly Column<T>[] {
+  if (column.values === undefined) return [column];
+  return Object.entries(column.values).map(([name, read]) => ({
+    ...column,
+    name,
+    cell: (object) => read(object) ?? null,
+  }));
 }

@@ -49,7 +49,7 @@ export function defineVersion<T extends ApiObject, Stored extends ApiObject>(
     ...(deprecated && { deprecationWarning: describeDeprecation({ group, version, kind }, stored, deprecated) }),
     ...(scale && { scale: convertedScale(scale, toStored, fromStored) }),
     conversion: { stored, toStored, fromStored },
-    row: (object, nowMs) => stored.row(toStored(object), nowMs),
+    row: (object, ...rest) => stored.row(toStored(object), ...rest),
     validate: (object) => [...stored.validate(toStored(object)), ...(definition.validate?.(object) ?? [])],
     validateSubmitted: (object) => [
       ...(stored.validateSubmitted?.(toStored(object)) ?? []),

@@ -45,6 +45,7 @@ export const ageColumn: Column<ApiObject> = {
   name: "Age",
   description: "The time since the object was created.",
   cell: (object, nowMs) => formatAge(object.metadata.creationTimestamp, nowMs),
+  values: { Created: ({ metadata }) => metadata.creationTimestamp },
 };
 
 /** A column with the creation time, for kinds that have no other useful columns. */

@@ -88,8 +88,10 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readonly verbs: readonly Verb[];
   readonly subresources: readonly Subresource[];
   readonly columns: readonly ColumnDefinition[];
-  /** Returns the object's table cells, one for each column. `nowMs` is used to compute ages. */
-  row(object: T, nowMs: number): readonly Cell[];
+  /** The columns for programs, which have times and numbers instead of ages and ratios. */
+  valueColumns(): readonly ColumnDefinition[];
+  /** Returns the object's table cells, one for each of `columns` or `valueColumns`. `nowMs` is used to compute ages. */
+  row(object: T, nowMs: number, asValues?: boolean): readonly Cell[];
   /**
    * Validates a parsed and prepared object; returns no causes for a valid one. With `current`, the stored version, it may
    * skip the parts that both share.

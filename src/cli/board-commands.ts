@@ -5,6 +5,7 @@ import { defaultServiceCidr } from "#api/services/service-range.ts";
 import { type EngineName, engineNames, engines } from "#lib/engines.ts";
 import { UsageError } from "#lib/errors.ts";
 import { parseJoinToken } from "#lib/join-token.ts";
+import { listFacts } from "./answer.ts";
 import {
   type CliActions,
   type CliContext,
@@ -25,6 +26,7 @@ import {
   parseServiceCidr,
   requireNoOverlap,
 } from "./option-values.ts";
+import { formatOption } from "./output.ts";
 import { addResetAndLeaveCommands, addUninstallCommand } from "./reset-commands.ts";
 import { addRunCommand } from "./run-command.ts";
 import {
@@ -86,9 +88,14 @@ export function addBoardCommands(
     .description("show or change this board's container engine")
     .addArgument(new Argument("[name]", "the engine to use from now on").choices(engineNames))
     .option("--yes", "confirm that the board's pods end, and start again with the other engine", false)
+    .addOption(formatOption())
     .action(async (engine: EngineName | undefined, { yes }: { yes: boolean }) => {
       if (engine !== undefined) await actions.chooseEngine({ engine, isConfirmed: yes }, (line) => io.err(`${line}\n`));
-      io.out(`This board uses ${engines[await actions.chosenEngine()].title}.\n`);
+      const chosen = { engine: await actions.chosenEngine() };
+      await io.show({
+        text: `This board uses ${engines[chosen.engine].title}.\n`,
+        items: listFacts([chosen], "engine"),
+      });
     });
 
   program
@@ -110,6 +117,7 @@ export function addBoardCommands(
     .argument("[application]", "show only this application and its problems")
     .option("-n, --namespace <namespace>", "with a kubeconfig: show only this namespace")
     .option("--wait <duration>", "wait until the board is Ready, at most this long", durationParser("--wait"))
+    .addOption(formatOption("problems", "versions", "faults", "data", "writes"))
     .action(async (name: string | undefined, flags: StatusFlags, command: Command) => {
       if (name !== undefined) return showApplicationStatus(actions, name, flags, io);
       const isNamed = command.getOptionValueSource("kubeconfig") === "cli" || flags.context !== undefined;

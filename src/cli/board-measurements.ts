@@ -21,19 +21,32 @@ export async function addMeasurements(session: ObjectSession, table: ShownTable)
   const boards = await readBoardList(session);
   if (boards === undefined) return table;
   const byName = new Map(boards.map(({ node, metrics }) => [node, metrics]));
-  const added = ["Disk", "Temp", "Link"].map((name) => ({ name, priority: 1 }));
+  const asValues = session.io.wantsData();
+  const names = asValues ? ["Disk Percent", "Temperature Celsius", "Link"] : ["Disk", "Temp", "Link"];
+  const added = names.map((name) => ({ name, priority: 1 }));
   const rows = table.rows.map(({ cells, metadata }) => {
     const metrics = byName.get(metadata.name ?? "");
-    return {
-      metadata,
-      cells: [...cells, formatUsedShare(metrics?.disk), formatTemperature(metrics), formatLink(metrics)],
-    };
+    const measured = asValues
+      ? [measurementFacts.diskPercent({ metrics }), metrics?.temperatureCelsius]
+      : [formatUsedShare(metrics?.disk), formatTemperature(metrics)];
+    return { metadata, cells: [...cells, ...measured, formatLink(metrics)] };
   });
   return { ...table, columnDefinitions: [...table.columnDefinitions, ...added], rows };
 }
 
+export function toPercent(part = 0, whole = 0): number | undefined {
+  return whole === 0 ? undefined : Math.round((100 * part) / whole);
+}
+
+/** For `listFacts`. */
+export const measurementFacts = {
+  temperatureCelsius: ({ metrics }: Pick<ListedBoard, "metrics">) => metrics?.temperatureCelsius,
+  diskPercent: ({ metrics }: Pick<ListedBoard, "metrics">) =>
+    toPercent(metrics?.disk.usedBytes, metrics?.disk.totalBytes),
+};
+
 export function formatUsedShare({ usedBytes = 0, totalBytes = 0 } = {}): string | undefined {
-  return totalBytes === 0 ? undefined : `${Math.round((100 * usedBytes) / totalBytes)}%`;
+  return toPercent(usedBytes, totalBytes)?.toString().concat("%");
 }
 
 export function formatTemperature(metrics: ListedBoard["metrics"]): string | undefined {

@@ -71,6 +71,16 @@ it.each([
   expect((await list(`${options} -o name`)).out).toBe(`node/${name}\n`);
 });
 
+it("gives programs the table's facts as values, beside the Nodes", async () => {
+  const { kind, items, boards: facts } = JSON.parse((await list("-o json")).out);
+  expect([kind, items[0].kind]).toEqual(["List", "Node"]);
+  expect(facts).toMatchObject([
+    { name: "till-9", temperatureCelsius: 82, signalDbm: -80, versions: ["kiosk:1"], isBehind: false },
+    { name: "till-10", lastSeen: "2026-01-20T19:00:00Z", diskPercent: 95, isBehind: true, isOffline: true },
+  ]);
+  expect((await list("-o csv")).out).toContain(",wifi,Barn\\u001b[2J,-80,");
+});
+
 it("says that nothing matches, and prints the Nodes themselves as JSON", async () => {
   expect(await list("--hot --offline")).toMatchObject({ out: "", err: "No board matches.\n" });
   expect((await list("--board till-8")).err).toContain("there is no board till-8");

@@ -1,4 +1,5 @@
 /** `bramble boards list`: the dashboard's page of boards, with the same filters. */
+
 import { formatTime } from "#api/meta/time.ts";
 import { formatAge } from "#api/printing.ts";
 import { versionOfKubelet } from "#api/release-version.ts";
@@ -17,16 +18,24 @@ import {
 } from "#protocol/telemetry/board-list.ts";
 import { sortNotableFirst } from "#protocol/telemetry/board-versions.ts";
 import { createBoardSearch } from "#protocol/telemetry/search-boards.ts";
+import { listFacts, toIsoTime } from "./answer.ts";
 import { type BoardChoice, compareBoardNames, parseBoardSelector } from "./board-choice.ts";
-import { formatLink, formatTemperature, formatUsedShare, readBoardList } from "./board-measurements.ts";
+import {
+  formatLink,
+  formatTemperature,
+  formatUsedShare,
+  measurementFacts,
+  readBoardList,
+  toPercent,
+} from "./board-measurements.ts";
 import { getObjects } from "./objects/get-command.ts";
 import type { PlaceFlags } from "./objects/object-options.ts";
 import type { ObjectSession } from "./objects/object-session.ts";
-import { formatObjects, type OutputForm } from "./objects/output-form.ts";
+import { toObjectDocument } from "./objects/output-form.ts";
 import { textTable } from "./output.ts";
 
 export interface BoardsListFlags extends PlaceFlags, BoardChoice, Partial<Record<BoardMark, boolean>> {
-  readonly output?: OutputForm;
+  readonly output?: string;
   readonly selector?: string;
   readonly search?: string;
 }
@@ -38,10 +47,9 @@ const tableFlags = { showLabels: false, headers: true, watch: false, ignoreNotFo
 export async function showBoards(session: ObjectSession, flags: BoardsListFlags): Promise<void> {
   const { io } = session;
   const { output } = flags;
-  const isTable = output === undefined || output === "wide";
   const hasFilter = [...boardMarks, "search", "board", "boards"].some((name) => name in flags);
   const showNodes = () => getObjects(session, ["nodes"], { ...tableFlags, ...flags });
-  if (!isTable && !hasFilter) return showNodes();
+  if ((output === "name" || output === "yaml") && !hasFilter) return showNodes();
   const answer = await readBoardList(session);
   if (answer === undefined) {
     if (hasFilter) throw new UsageError(`${unanswered}: leave out the filters, apart from -l`);
@@ -51,10 +59,55 @@ export async function showBoards(session: ObjectSession, flags: BoardsListFlags)
   const boards = filterBoards(answer, flags);
   if (boards.length === 0) io.err("No board matches.\n");
   if (output === "name") return io.out(boards.map(({ node }) => `node/${node}\n`).join(""));
-  if (isTable) return io.out(boards.length === 0 ? "" : formatBoards(boards, output === "wide", io.nowMs()));
+  const { items, versions } = listBoardFacts(boards);
+  const text = boards.length === 0 ? "" : formatBoards(boards, output === "wide", io.nowMs());
+  if (output !== "json" && output !== "yaml") return io.show({ text, items, tables: { versions } });
   const nodes = await listObjects(session.request, { resource: "nodes" });
   const chosen = nodes.filter(({ metadata }) => boards.some(({ node }) => node === metadata.name));
-  io.verbatim.out(formatObjects(chosen, output, false));
+  // The facts stand beside the Nodes, so that those can still be applied.
+  const facts = output === "json" && { boards: items.rows, versions: versions.rows };
+  await io.show({ text, json: { ...toObjectDocument(chosen, false), ...facts } });
+}
+
+function listBoardFacts(boards: readonly ListedBoard[]) {
+  const hasMark = (mark: BoardMark) => (board: ListedBoard) => listMarks(board).includes(mark);
+  const items = listFacts(boards, {
+    name: ({ node }) => node,
+    status: describeStatus,
+    isReady: ({ status }) => status?.ready,
+    isOffline: hasMark("offline"),
+    site: findSite,
+    lastSeen: ({ seenMs }) => toIsoTime(seenMs),
+    ...measurementFacts,
+    memoryPercent: ({ metrics }) => toPercent(metrics?.memory.usedBytes, metrics?.memory.totalBytes),
+    role: findRole,
+    address: ({ status }) => status?.address,
+    link: ({ metrics }) => metrics?.connection?.kind,
+    network: ({ metrics }) => metrics?.connection?.network,
+    signalDbm: ({ metrics }) => metrics?.connection?.signalDbm,
+    bramble: ({ status }) => status && versionOfKubelet(status.version),
+    labels: listOwnLabels,
+    versions: ({ versions }) => sortNotableFirst(versions).map(({ name }) => name),
+    isBehind: hasMark("behind"),
+    isPinned: hasMark("pinned"),
+    isTroubled: hasMark("troubled"),
+  });
+  const versions = listFacts(
+    boards.flatMap(({ node, versions }) => versions.map((version) => ({ ...version, board: node }))),
+    "board",
+    {
+      namespace: ({ workload }) => workload?.namespace,
+      version: ({ name }) => name,
+      isFailing: ({ isFailing }) => isFailing === true,
+    },
+    "isBehind",
+    "pinnedSince",
+  );
+  return { items, versions };
+}
+
+function findRole({ status }: ListedBoard): string | undefined {
+  return status?.leader ? "leader" : status?.voter ? "voter" : undefined;
 }
 
 /** Throws `UsageError` for a name that no board has. */
@@ -79,7 +132,7 @@ function formatBoards(boards: readonly ListedBoard[], isWide: boolean, nowMs: nu
   type Column = readonly [string, (board: ListedBoard) => string | undefined];
   const wide: readonly Column[] = [
     ["MEMORY", ({ metrics }) => formatUsedShare(metrics?.memory)],
-    ["ROLE", ({ status }) => (status?.leader ? "leader" : status?.voter ? "voter" : undefined)],
+    ["ROLE", findRole],
     ["ADDRESS", ({ status }) => status?.address],
     ["LINK", ({ metrics }) => formatLink(metrics)],
     ["BRAMBLE", ({ status }) => versionOfKubelet(status?.version ?? "")],

@@ -5,7 +5,7 @@ import type { BoardMark } from "#protocol/telemetry/board-list.ts";
 import { addBoardChoiceOptions } from "./board-choice.ts";
 import type { BoardsListFlags } from "./boards-list-command.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
-import { outputOption, selectorOption, sessionOpener } from "./objects/object-options.ts";
+import { listOutputOption, selectorOption, sessionOpener } from "./objects/object-options.ts";
 import { addConnectionOptions } from "./shared-options.ts";
 
 const markHelp: Readonly<Record<BoardMark, string>> = {
@@ -19,7 +19,7 @@ const markHelp: Readonly<Record<BoardMark, string>> = {
 
 export function addBoardsListCommand(boards: Command, actions: CliActions, io: CliContext): void {
   const list = boards.command("list").description("show the boards with their versions, temperature and disk");
-  addBoardChoiceOptions(addConnectionOptions(list)).addOption(outputOption()).addOption(selectorOption());
+  addBoardChoiceOptions(addConnectionOptions(list)).addOption(listOutputOption("versions")).addOption(selectorOption());
   for (const [mark, help] of Object.entries(markHelp)) list.option(`--${mark}`, help);
   list
     .option("--search <words>", "only boards with these words in their name, site, labels or versions")

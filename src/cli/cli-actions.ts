@@ -14,6 +14,7 @@ import type { LaptopRequest } from "#protocol/first-sign-in.ts";
 import type { RecoveryPlan } from "#protocol/recovery-exchange.ts";
 import type { Loss } from "#protocol/telemetry/data-losses.ts";
 import type { Overview } from "#protocol/telemetry/overview.ts";
+import type { Answer } from "./answer.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 
 export interface BoardPorts {
@@ -421,9 +422,18 @@ export interface CliContext {
   readonly terminalColumns?: number | undefined;
   /** Asks the user a yes/no question. Resolves with false if there is no terminal. */
   ask?(question: string): Promise<boolean>;
-  /** Writes to standard output, with control characters escaped. `text` ends with a newline. */
+  /**
+   * Writes text for people, with control characters escaped: to standard output, or to standard error if `--output` asks
+   * for data. `text` ends with a newline.
+   */
   out(text: string): void;
   err(text: string): void;
+  /** Writes an answer to standard output, in the format of `--output`. */
+  show(answer: Answer): Promise<void>;
+  /** Whether `--output` asks for a format for programs. */
+  wantsData(): boolean;
+  /** Takes the value of `--output`, before a command's action begins. */
+  selectFormat(output: string | undefined): void;
   /** Writes without escaping: for logs, for documents that programs read, and for a line that is redrawn. */
   readonly verbatim: Pick<CliContext, "out" | "err">;
 }

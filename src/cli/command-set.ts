@@ -6,6 +6,7 @@
 import type { Command, Option } from "commander";
 import type { ApiPlace } from "#api/api-path.ts";
 import type { Overview } from "#protocol/telemetry/overview.ts";
+import type { AnswerPart } from "./answer.ts";
 import type { CliActions, CliContext, FleetConnection } from "./cli-actions.ts";
 import type { ApplicationCommands } from "./objects/application-words.ts";
 import type { ApplyStep, InputFormat, ReadKustomization } from "./objects/input-format.ts";
@@ -57,11 +58,11 @@ export interface CliExtension {
   /** Runs before `reset`, `leave` and `uninstall --purge` change anything, unless `--keep-data` is given. */
   readonly beforeDataDeletion?: CommandStep<{ readonly dataDir: string }>;
   /** A section of `bramble status` on a board, from the board's own files. It is shown without a voter too. */
-  readonly boardStatusSection?: (dataDir: string) => Promise<string | undefined>;
+  readonly boardStatusSection?: (dataDir: string) => Promise<AnswerPart | undefined>;
   /** A section of `bramble status`, below the applications. */
-  readonly statusSection?: (overview: Overview) => string | undefined;
-  /** Text for `bramble status` on a board that gets no answer from its fleet. */
-  readonly statusWithoutFleet?: (dataDir: string) => Promise<string | undefined>;
+  readonly statusSection?: (overview: Overview) => AnswerPart | undefined;
+  /** A section of `bramble status` on a board that gets no answer from its fleet. */
+  readonly statusWithoutFleet?: (dataDir: string) => Promise<AnswerPart | undefined>;
 }
 
 interface BoardRemoval {

@@ -1,13 +1,16 @@
 /** `bramble config check`: reports the mistakes in a file before a board reads it. */
+
 import * as fs from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
 import { readUserFile } from "#lib/read-user-file.ts";
 import { textOfBytes } from "#lib/text-of-bytes.ts";
+import { listFacts } from "./answer.ts";
 import { bootFileSchema, readBootFile } from "./boot-file.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import { defaultConfigurationPath } from "./configuration-file.ts";
 import { ExitCode } from "./objects/exit-code.ts";
+import { formatOption } from "./output.ts";
 import { addRunOptions, type RunSettings } from "./run-options.ts";
 import { findingText, resolveSettings, type SettingsFinding } from "./settle-settings.ts";
 
@@ -18,6 +21,7 @@ export function addConfigCommand(program: Command, actions: CliActions, io: CliC
     .command("check")
     .description("check a configuration file, or bramble.yaml of a boot partition")
     .argument("[file]", `the file; by default the one that \`bramble run\` reads, ${defaultConfigurationPath}`)
+    .addOption(formatOption())
     .action((path: string | undefined) => checkFile(path, actions, io));
 }
 
@@ -31,7 +35,7 @@ async function checkFile(named: string | undefined, actions: CliActions, io: Cli
     run.setOptionValue("config", named);
   }
   const { path, findings } = await resolveSettings(run, actions);
-  printFindings(path, findings, io);
+  await printFindings(path, findings, io);
   io.out(
     fs.existsSync(path)
       ? `${path} is valid for \`bramble run\`.\n`
@@ -39,11 +43,11 @@ async function checkFile(named: string | undefined, actions: CliActions, io: Cli
   );
 }
 
-function checkBootFile(path: string, file: Uint8Array, io: CliContext): void {
+async function checkBootFile(path: string, file: Uint8Array, io: CliContext): Promise<void> {
   const read = readBootFile(file);
   const mistakes = read.kind === "read" ? (read.warnings ?? []) : read.mistakes;
   const severity: SettingsFinding["severity"] = read.kind === "read" ? "warning" : "fatal";
-  printFindings(
+  await printFindings(
     path,
     mistakes.map((mistake) => ({ ...mistake, severity })),
     io,
@@ -52,9 +56,9 @@ function checkBootFile(path: string, file: Uint8Array, io: CliContext): void {
 }
 
 /** Prints the findings. Throws `ExitCode` if any is worse than a warning. */
-function printFindings(path: string, findings: readonly SettingsFinding[], io: CliContext): void {
-  for (const finding of findings)
-    io.out(`${finding.severity === "warning" ? "warning: " : ""}${findingText(path, finding)}\n`);
+async function printFindings(path: string, findings: readonly SettingsFinding[], io: CliContext): Promise<void> {
+  const lines = findings.map((each) => `${each.severity === "warning" ? "warning: " : ""}${findingText(path, each)}\n`);
+  await io.show({ text: lines.join(""), items: listFacts(findings, "severity", "line", "message"), about: { path } });
   const failures = findings.filter(({ severity }) => severity !== "warning");
   const outside = failures.filter(({ isOutsideFile }) => isOutsideFile === true).length;
   const inside = failures.length - outside;

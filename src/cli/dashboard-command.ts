@@ -6,6 +6,7 @@ import { createSender, successBody } from "#client/reply.ts";
 import { UsageError } from "#lib/errors.ts";
 import { createSignIn, deleteSignInRecord, linkMinutes, listSignInRecords } from "#protocol/access/sign-in-links.ts";
 import { dashboardAccount, deviceSecretType } from "#protocol/dashboard-sign-in.ts";
+import { listFacts } from "./answer.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
@@ -58,14 +59,12 @@ remembered devices:
 
 export async function listDevices({ api }: FleetConnection, io: CliContext): Promise<void> {
   const devices = await listSignInRecords(createSender(api), deviceSecretType, io.nowMs());
-  if (devices.length === 0) io.err('No browser stays signed in. Tick "Remember this device" when you sign in.\n');
-  else
-    io.out(
-      textTable([
-        ["ID", "DEVICE", "SINCE", "EXPIRES"],
-        ...devices.map((each) => [each.id, each.device, each.since, each.expires]),
-      ]),
-    );
+  const rows = devices.map((each) => [each.id, each.device, each.since, each.expires]);
+  await io.show({
+    text: textTable([["ID", "DEVICE", "SINCE", "EXPIRES"], ...rows]),
+    ifEmpty: 'No browser stays signed in. Tick "Remember this device" when you sign in.\n',
+    items: listFacts(devices, "id", "device", "since", "expires"),
+  });
 }
 
 /** Signs a browser out. Its token is revoked at once; an open page follows within 5 s. Throws `UsageError`. */

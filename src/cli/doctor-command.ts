@@ -1,17 +1,18 @@
 /** `bramble doctor`: checks a board, or with `--fleet` the whole fleet, and prints the findings. */
+
 import { type Command, Option } from "commander";
-import { stringify } from "yaml";
 import { defaultServiceCidr } from "#api/services/service-range.ts";
 import { type DoctorReport, type Finding, type Severity, withoutNotes } from "#doctor/finding.ts";
 import { UsageError } from "#lib/errors.ts";
+import { listFacts } from "./answer.ts";
 import { type AdministratorFiles, type CliActions, type CliContext, defaultPodCidr } from "./cli-actions.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { durationParser, parsePodCidr, parseServiceCidr } from "./option-values.ts";
+import { createOutputOption } from "./output.ts";
 import { addBoardOptions, addKubeconfigOptions, type BoardFlags, toBoardOptions } from "./shared-options.ts";
 
 /** The highest exit code to use. Shells reserve higher ones for signals and for programs that could not start. */
 const exitCodeMax = 125;
-const forms = ["text", "json", "yaml"] as const;
 const severities = ["error", "warning", "note"] as const satisfies readonly Severity[];
 const boardOnly = [
   "local",
@@ -34,7 +35,6 @@ interface DoctorFlags extends BoardFlags, AdministratorFiles {
   readonly fix: boolean;
   readonly podCidr: string;
   readonly serviceCidr: string;
-  readonly output: (typeof forms)[number];
 }
 
 export function addDoctorCommand(program: Command, actions: CliActions, io: CliContext): void {
@@ -45,7 +45,7 @@ export function addDoctorCommand(program: Command, actions: CliActions, io: CliC
     .option("--service-cidr <range>", "the same of Services", parseServiceCidr, defaultServiceCidr)
     .option("--fix", "apply safe fixes, show them, and check again", false)
     .option("--local", "check this machine as a future board, although it is the laptop of a fleet")
-    .addOption(new Option("-o, --output <form>", "output format").choices(forms).default("text"))
+    .addOption(createOutputOption(["text", "json", "yaml", "csv"], "pairs", "failures"))
     .addOption(
       new Option("--fleet", "test the network, DNS and volumes of all boards, with small pods").conflicts(boardOnly),
     )
@@ -60,8 +60,7 @@ export function addDoctorCommand(program: Command, actions: CliActions, io: CliC
     if (misplaced !== undefined)
       throw new UsageError(`--${misplaced} needs --fleet: without it, the doctor checks only this board`);
     // Scripts that read the findings, as an installer does, always mean this machine.
-    const isAsked =
-      flags.output !== "text" || boardOnly.some((option) => doctor.getOptionValueSource(option) === "cli");
+    const isAsked = io.wantsData() || boardOnly.some((option) => doctor.getOptionValueSource(option) === "cli");
     if (!isAsked && process.platform === "linux" && (await actions.findPlace(flags)) === "laptopWithFleet")
       throw new UsageError(
         "this machine is no board: `bramble status` shows the problems of its fleet, and `bramble doctor --fleet` tests that fleet. To check this machine as a future board, run `sudo bramble doctor --local`",
@@ -71,20 +70,25 @@ export function addDoctorCommand(program: Command, actions: CliActions, io: CliC
 }
 
 async function checkBoard(actions: CliActions, flags: DoctorFlags, io: CliContext): Promise<void> {
-  const { fix, podCidr, serviceCidr, output } = flags;
+  const { fix, podCidr, serviceCidr } = flags;
   const { address: _, ...board } = toBoardOptions(flags);
   const report = await actions.examine({ ...board, podCidr, serviceCidr, fix }, (line) => io.err(`fixing ${line}\n`));
-  io.out(output === "text" ? reportText(report) : formatReportData(report, output));
+  const findings = report.findings.map(({ steps, ...finding }) => ({ ...finding, fixable: steps !== undefined }));
   const left = withoutNotes(report.findings).length;
+  await io.show({
+    text: reportText(report),
+    items: listFacts(findings, "check", "severity", "what", "why", "fix", "fixable"),
+    json: { findings, applied: report.applied, left },
+  });
   if (left > 0) throw new ExitCode(Math.min(left, exitCodeMax), summarizeFindings(report.findings));
 }
 
 async function checkFleet(actions: CliActions, flags: DoctorFlags, io: CliContext): Promise<void> {
   // Imported late, because no other command needs these modules.
   const { examineFleet } = await import("./fleet-doctor/examine-fleet.ts");
-  const { fleetReportText } = await import("./fleet-doctor/fleet-report-text.ts");
+  const { describeFleetReport } = await import("./fleet-doctor/fleet-report-text.ts");
   const report = await examineFleet(await actions.connect(flags), flags.timeout, io);
-  io.out(flags.output === "text" ? fleetReportText(report) : formatJsonOrYaml(report, flags.output));
+  await io.show(describeFleetReport(report));
   const { length } = report.failures;
   if (length > 0) throw new ExitCode(Math.min(length, exitCodeMax), `${length} failure${length === 1 ? "" : "s"}`);
   if (report.leftovers.length > 0) throw new ExitCode(1, "some of the doctor's objects are not removed yet");
@@ -97,20 +101,6 @@ function summarizeFindings(findings: readonly Finding[]): string {
     .filter(({ count }) => count > 0)
     .map(({ severity, count }) => `${count} ${severity}${count === 1 ? "" : "s"}`)
     .join(", ");
-}
-
-function formatReportData({ findings, applied }: DoctorReport, form: "json" | "yaml"): string {
-  const shown = {
-    findings: findings.map(({ steps, ...finding }) => ({ ...finding, fixable: steps !== undefined })),
-    applied,
-    left: withoutNotes(findings).length,
-  };
-  return formatJsonOrYaml(shown, form);
-}
-
-function formatJsonOrYaml(shown: object, form: "json" | "yaml"): string {
-  if (form === "json") return `${JSON.stringify(shown, undefined, 2)}\n`;
-  return stringify(shown, { lineWidth: 0, aliasDuplicateObjects: false });
 }
 
 function reportText({ findings, applied }: DoctorReport): string {

@@ -1,8 +1,9 @@
 /** Keeps control characters in users' text away from the terminal. All output of commands passes through here. */
+import { createAnswerPrinter } from "./answer-printer.ts";
 import type { CliContext } from "./cli-actions.ts";
 
 /** The process's own context, whose output is not escaped. */
-export type ProcessContext = Omit<CliContext, "verbatim">;
+export type ProcessContext = Omit<CliContext, "verbatim" | "show" | "wantsData" | "selectFormat">;
 
 /** Control characters except tabs and line ends, and the marks that change the direction of text. */
 const unsafe = /(?![\t\n]|\r\n)[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
@@ -14,6 +15,8 @@ function escapeControls(text: string): string {
 
 export function withEscapedOutput(io: ProcessContext): CliContext {
   const { ask } = io;
+  const out = (text: string) => io.out(escapeControls(text));
+  const err = (text: string) => io.err(escapeControls(text));
   return {
     ...io,
     // Use a getter, because the user may resize the terminal while a command runs.
@@ -21,8 +24,8 @@ export function withEscapedOutput(io: ProcessContext): CliContext {
       return io.terminalColumns;
     },
     ...(ask && { ask: (question: string) => ask(escapeControls(question)) }),
-    out: (text) => io.out(escapeControls(text)),
-    err: (text) => io.err(escapeControls(text)),
+    ...createAnswerPrinter({ out, err }),
+    err,
     verbatim: io,
   };
 }

@@ -11,7 +11,7 @@ import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
 import { showBoardLosses, showLostLabels } from "./list-losses.ts";
 import type { Flags } from "./objects/object-options.ts";
 import { durationParser, nameParser, parseVoterName } from "./option-values.ts";
-import { formatOption, type OutputFormat } from "./output.ts";
+import { formatOption, resultOption } from "./output.ts";
 import { recoverFleet } from "./recover-command.ts";
 import {
   addBoardOptions,
@@ -25,10 +25,6 @@ import { checkSignIn } from "./sign-in-command.ts";
 import { inspectSnapshot, restoreSnapshot, saveSnapshot } from "./snapshot-commands.ts";
 import { createToken, deleteToken, listTokens } from "./token-commands.ts";
 import { addVoter, removeBoard, removeVoter, showVoters, transferLeadership } from "./voter-commands.ts";
-
-interface OutputFlags extends AdministratorFiles {
-  readonly output: OutputFormat;
-}
 
 interface CreateTokenFlags extends AdministratorFiles {
   readonly ttl: number;
@@ -64,9 +60,9 @@ export function addTokenCommands(program: Command, actions: CliActions, io: CliC
     .action(async (flags: CreateTokenFlags, command: Command) => {
       await createToken(await actions.connect(flags), { ...flags, ttlMs: chooseTokenLife(command) }, io);
     });
-  addConnectionOptions(token.command("list").description("show the tokens, without their secrets")).action(
-    async (flags: AdministratorFiles) => listTokens(await actions.connect(flags), io),
-  );
+  addConnectionOptions(token.command("list").description("show the tokens, without their secrets"))
+    .addOption(formatOption())
+    .action(async (flags: AdministratorFiles) => listTokens(await actions.connect(flags), io));
   addConnectionOptions(token.command("delete").description("revoke a token"))
     .argument("<id>", "its ID, or the whole token")
     .action(async (id: string, flags: AdministratorFiles) => deleteToken(await actions.connect(flags), id, io));
@@ -78,7 +74,7 @@ export function addVoterCommands(program: Command, actions: CliActions, io: CliC
     .description("show and change the voters: the boards that hold the fleet's state");
   addConnectionOptions(voters.command("list").description("show the voters, the leader, and how far each is behind"))
     .addOption(formatOption())
-    .action(async (flags: OutputFlags) => showVoters(await actions.connect(flags), flags.output, io));
+    .action(async (flags: AdministratorFiles) => showVoters(await actions.connect(flags), io));
   const changes = [
     ["add", "make a board of the fleet a voter", "<node>", addVoter],
     ["remove", "remove a voter; its board stays in the fleet", "<voter>", removeVoter],
@@ -87,10 +83,10 @@ export function addVoterCommands(program: Command, actions: CliActions, io: CliC
   for (const [name, description, argument, change] of changes) {
     addConnectionOptions(voters.command(name).description(description))
       .argument(argument, "the board's name", parseVoterName)
-      .addOption(formatOption())
-      .action(async (voter: string, flags: OutputFlags) => {
-        await change(await actions.connect(flags), voter, flags.output, io);
-      });
+      .addOption(resultOption())
+      .action(async (voter: string, flags: AdministratorFiles) =>
+        io.show(await change(await actions.connect(flags), voter, io)),
+      );
   }
   voters
     .command("recover")
@@ -120,12 +116,12 @@ export function addBoardsCommands(
       ),
   ).argument("<node>", "the board's name", parseVoterName);
   for (const { option } of steps) if (option !== undefined) remove.addOption(option);
-  remove.addOption(formatOption()).action(async (node: string, flags: OutputFlags & Flags) => {
+  remove.addOption(resultOption()).action(async (node: string, flags: Flags) => {
     const fleet = await actions.connect(flags);
     for (const step of steps) await step.run({ fleet, board: node }, flags);
     await showBoardLosses(fleet, node, io);
     await showLostLabels(fleet, node, io);
-    const remaining = await removeBoard(fleet, node, flags.output, io);
+    const remaining = await removeBoard(fleet, node, io);
     if (remaining.wasVoter && !flags["stolen"]) {
       io.err(
         `warning: ${node} was a voter, so its disk has the fleet's keys and all Secrets. Erase them there with \`${resetKeepingData}\`; if it is out of your hands, run \`bramble boards remove ${node} --stolen\`, then \`bramble rekey\`\n`,
@@ -144,10 +140,10 @@ export function addEncryptionCommands(program: Command, actions: CliActions, io:
     encryption.command("status").description("show the current key, and the latest key of each voter"),
   )
     .addOption(formatOption())
-    .action(async (flags: OutputFlags) => showEncryption(await actions.connect(flags), flags.output, io));
+    .action(async (flags: AdministratorFiles) => showEncryption(await actions.connect(flags), io));
   addConnectionOptions(encryption.command("rotate").description("create a new key, and re-encrypt all secrets with it"))
-    .addOption(formatOption())
-    .action(async (flags: OutputFlags) => rotateEncryption(await actions.connect(flags), flags.output, io));
+    .addOption(resultOption())
+    .action(async (flags: AdministratorFiles) => rotateEncryption(await actions.connect(flags), io));
 }
 
 export function addSignInCommand(program: Command, actions: CliActions, io: CliContext): void {
@@ -158,8 +154,8 @@ export function addSignInCommand(program: Command, actions: CliActions, io: CliC
   )
     .option("--token <token>", "also show which user this ID token signs in, or why it is refused")
     .addOption(formatOption())
-    .action(async ({ token, ...flags }: OutputFlags & { token?: string }) =>
-      checkSignIn(await actions.connect(flags), token, flags.output, io),
+    .action(async ({ token, ...flags }: AdministratorFiles & { token?: string }) =>
+      checkSignIn(await actions.connect(flags), token, io),
     );
 }
 
@@ -167,14 +163,14 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
   const snapshot = program.command("snapshot").description("save and restore the fleet's state as one file");
   addConnectionOptions(snapshot.command("save").description("write the state, including Secrets, to a file"))
     .argument("<file>", "a new file, which only its owner can read")
-    .addOption(formatOption())
-    .action((path: string, flags: OutputFlags) => saveSnapshot(actions, flags, path, flags.output, io));
+    .addOption(resultOption())
+    .action((path: string, flags: AdministratorFiles) => saveSnapshot(actions, flags, path, io));
   snapshot
     .command("inspect")
     .description("check a snapshot and show its contents")
     .argument("<file>")
-    .addOption(formatOption())
-    .action((path: string, { output }: OutputFlags) => inspectSnapshot(actions, path, output, io));
+    .addOption(formatOption("objects"))
+    .action((path: string) => inspectSnapshot(actions, path, io));
   addBoardOptions(
     snapshot
       .command("restore")
@@ -182,11 +178,11 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
   )
     .argument("<file>")
     .option("--fleet <name>", "a new name, for a copy that runs beside the original fleet", nameParser("--fleet"))
-    .addOption(formatOption())
-    .action((path: string, flags: BoardFlags & OutputFlags & { fleet?: string }) => {
-      const { fleet, output, dataDir } = flags;
+    .addOption(resultOption())
+    .action((path: string, flags: BoardFlags & { fleet?: string }) => {
+      const { fleet, dataDir } = flags;
       const options = { ...toBoardOptions(flags), path, ...(fleet === undefined ? {} : { fleet }) };
-      return restoreSnapshot(actions, options, { output, startLine: startCommandLine(dataDir, io) }, io);
+      return restoreSnapshot(actions, options, startCommandLine(dataDir, io), io);
     });
 }
 
@@ -210,6 +206,7 @@ export function addAdministratorCommands(program: Command, actions: CliActions, 
     .command("devices")
     .aliases(["ls", "list"])
     .description("show the browsers that stay signed in")
+    .addOption(formatOption())
     .action(async () => listDevices(await connect(), io));
   dashboard
     .command("revoke")

@@ -24,5 +24,5 @@ it.each([
   ["--kubeconfig f reset", "unknown option '--kubeconfig'"],
   ["--kubeconfig f gte pods", "unknown command 'gte'"],
 ])("refuses `%s`", async (line, message) => {
-  expect(await brambleCommand(line, {})).toMatchObject({ code: 1, err: expect.stringContaining(message) });
+  expect(await brambleCommand(line, {})).toMatchObject({ code: 2, err: expect.stringContaining(message) });
 });

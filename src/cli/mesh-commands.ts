@@ -1,4 +1,5 @@
 /** `bramble mesh`: the encrypted connections between boards. */
+
 import type { Command } from "commander";
 import { z } from "zod";
 import type { ApiTransport } from "#api/exchange.ts";
@@ -8,8 +9,9 @@ import { successBody } from "#client/reply.ts";
 import { UsageError } from "#lib/errors.ts";
 import { describeRow } from "#lib/parts/fault.ts";
 import { poll } from "#lib/poll.ts";
+import { listFacts } from "./answer.ts";
 import type { AdministratorFiles, CliActions, CliContext, MeshPeerStatus } from "./cli-actions.ts";
-import { formatOption, type OutputFormat, textTable } from "./output.ts";
+import { formatOption, textTable } from "./output.ts";
 import { addConnectionOptions, dataDirOption } from "./shared-options.ts";
 
 export function addMeshCommands(program: Command, actions: CliActions, io: CliContext): void {
@@ -19,9 +21,10 @@ export function addMeshCommands(program: Command, actions: CliActions, io: CliCo
     .description("show the other boards, the path to each, and its last handshake; needs no voter")
     .addOption(dataDirOption())
     .addOption(formatOption())
-    .action(async ({ output, dataDir }: { output: OutputFormat; dataDir: string }) => {
+    .action(async ({ dataDir }: { dataDir: string }) => {
       const peers = await actions.meshPeers();
-      io.out(output === "json" ? `${JSON.stringify({ peers }, undefined, 2)}\n` : peerTable(peers, io.nowMs()));
+      const items = listFacts(peers, "node", "via", "endpoint", "lastHandshake", "receivedBytes", "sentBytes");
+      await io.show({ text: peerTable(peers, io.nowMs()), items, json: { peers } });
       // Also print network faults, because the table shows a path as "direct" even if no packets pass.
       for (const row of (await actions.ownHealth(dataDir)) ?? [])
         if (["mesh", "tunnel", "firewall"].includes(row.part)) io.err(`${describeRow(row)}\n`);

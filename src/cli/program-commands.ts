@@ -1,8 +1,11 @@
 /** Registers the commands about the program itself: completion, version and help. */
+
 import { Argument, type Command } from "commander";
+import { listFacts } from "./answer.ts";
 import type { CliContext } from "./cli-actions.ts";
 import { refuseCommand } from "./mistyped-commands.ts";
 import { completionScript, parseShell, type Shell, shells } from "./objects/completion.ts";
+import { formatOption } from "./output.ts";
 
 export function addProgramCommands(program: Command, io: CliContext): void {
   program
@@ -15,7 +18,8 @@ export function addProgramCommands(program: Command, io: CliContext): void {
     .version(version, "-V, --version", "print the version")
     .command("version")
     .description("print the version")
-    .action(() => io.out(`${version}\n`));
+    .addOption(formatOption())
+    .action(() => io.show({ text: `${version}\n`, items: listFacts([io], "version") }));
   program
     .command("help")
     .description("show how a command is used")

@@ -1,4 +1,4 @@
-import { CommanderError } from "commander";
+import { type Command, CommanderError } from "commander";
 import { ApiError } from "#api/api-error.ts";
 import { messageOf } from "#lib/errors.ts";
 import { ownValue } from "#lib/own-value.ts";
@@ -6,12 +6,12 @@ import type { CliActions } from "./cli-actions.ts";
 import type { CommandLists } from "./command-set.ts";
 import { type ProcessContext, withEscapedOutput } from "./escape-output.ts";
 import { explainMissingRoot } from "./needs-root.ts";
-import { ExitCode } from "./objects/exit-code.ts";
+import { ExitCode, failedCode, givesVerdict, RolloutError, wrongCallCode } from "./objects/exit-code.ts";
 import { buildRunProgram } from "./run-command.ts";
 
 /**
- * Runs the command in `args`, and returns the exit code: 0, 1 after one line on standard error, or that of a program that
- * the command ran. Stack traces are shown only on request. `bramble run` loads no other commands.
+ * Runs the command in `args`, and returns the exit code. An error is one line on standard error; stack traces are shown only
+ * on request. `bramble run` loads no other commands.
  */
 export async function runCli(
   args: readonly string[],
@@ -20,14 +20,20 @@ export async function runCli(
   lists: CommandLists,
 ): Promise<number> {
   const io = withEscapedOutput(context);
+  let errorCode = wrongCallCode;
+  const begin = (_: Command, command: Command) => {
+    io.selectFormat(command.getOptionValue("output"));
+    if (!command.getOptionValue(givesVerdict)) errorCode = failedCode;
+  };
   try {
-    if (args[0] === "run") await buildRunProgram(actions, io).parseAsync(args, { from: "user" });
-    else await (await import("./program.ts")).runProgram(args, actions, io, lists);
+    if (args[0] === "run")
+      await buildRunProgram(actions, io).hook("preAction", begin).parseAsync(args, { from: "user" });
+    else await (await import("./program.ts")).runProgram(args, actions, io, lists, begin);
     return 0;
   } catch (error) {
     if (io.signal.aborted && isCausedBy(error, io.signal.reason)) return 0;
     // Commander has already printed the error or the requested help.
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 1;
+    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : errorCode;
     if (error instanceof ExitCode) {
       if (error.message !== "") io.err(`${error.message}\n`);
       return error.code;
@@ -35,7 +41,7 @@ export async function runCli(
     const message = explainMissingRoot(error) ?? messageOf(error);
     io.err(`bramble: ${message.replaceAll("\n", " ")}${await findAccessAdvice(error, args, lists)}\n`);
     if (io.debug && error instanceof Error) io.err(`${error.stack ?? ""}${formatCauseChain(error)}\n`);
-    return 1;
+    return error instanceof RolloutError ? failedCode : errorCode;
   }
 }
 

@@ -2,8 +2,9 @@
 
 import { formatMegabytes } from "#lib/byte-text.ts";
 import { resetKeepingData } from "#lib/reset-advice.ts";
+import { listFacts } from "./answer.ts";
 import type { AdministratorFiles, CliActions, CliContext, RestoreOptions, SnapshotSummary } from "./cli-actions.ts";
-import { type OutputFormat, textTable } from "./output.ts";
+import { textTable } from "./output.ts";
 
 /** Printed after a restore, because a snapshot or backup cannot show what happened after it was saved. */
 export const restoredKeysNotice =
@@ -18,49 +19,51 @@ export async function saveSnapshot(
   actions: SnapshotActions,
   files: AdministratorFiles,
   path: string,
-  output: OutputFormat,
   io: CliContext,
 ): Promise<void> {
   const summary = await actions.saveSnapshot(files, path, (bytes, of) => {
     io.err(`${path}: ${formatMegabytes(bytes, 1)} of ${formatMegabytes(of, 1)} MB\n`);
   });
-  if (output === "json") io.out(`${JSON.stringify(summary, undefined, 2)}\n`);
-  else
-    io.out(
+  await io.show({
+    json: summary,
+    text:
       `${path} holds the fleet ${summary.fleet} at revision ${summary.revision}, including its Secrets and its CA's key, encrypted.\n` +
-        `The encryption keys are in ${path}.keys. Restoring needs both files: keep them safe, in different places.\n`,
-    );
+      `The encryption keys are in ${path}.keys. Restoring needs both files: keep them safe, in different places.\n`,
+  });
 }
 
-export async function inspectSnapshot(
-  actions: SnapshotActions,
-  path: string,
-  output: OutputFormat,
-  io: CliContext,
-): Promise<void> {
+export async function inspectSnapshot(actions: SnapshotActions, path: string, io: CliContext): Promise<void> {
   const summary = await actions.inspectSnapshot(path);
-  io.out(output === "json" ? `${JSON.stringify(summary, undefined, 2)}\n` : summaryText(summary));
+  await io.show({
+    text: summaryText(summary),
+    items: listFacts([summary], "fleet", "voter", "time", "version", "revision", "appliedIndex", "bytes", "sha256"),
+    tables: {
+      objects: listFacts(Object.entries(summary.objects), {
+        resource: ([resource]) => resource,
+        count: ([, count]) => count,
+      }),
+    },
+    json: summary,
+  });
 }
 
 /** Restores a fleet from a snapshot file. `startLine` is the shell command to print for starting it. */
 export async function restoreSnapshot(
   actions: SnapshotActions,
   options: RestoreOptions,
-  { output, startLine }: { readonly output: OutputFormat; readonly startLine: string },
+  startLine: string,
   io: CliContext,
 ): Promise<void> {
   const restored = await actions.restoreSnapshot(options, (line) => io.err(`${line}\n`));
-  if (output === "json") {
-    io.out(`${JSON.stringify(restored, undefined, 2)}\n`);
-    return;
-  }
-  io.out(
-    `The fleet ${restored.fleet} is restored from revision ${restored.snapshotRevision}; ${restored.node} at ${restored.address} is its only voter.\n` +
+  await io.show({
+    json: restored,
+    text:
+      `The fleet ${restored.fleet} is restored from revision ${restored.snapshotRevision}; ${restored.node} at ${restored.address} is its only voter.\n` +
       "If it has several boards, no pod with a claim starts for about a minute, while they report where the newest data is.\n" +
       restoredKeysNotice +
       `If the fleet was rekeyed after this snapshot, ${rekeyedBoardsNotice}` +
       `Its administrator's kubeconfig is ${restored.kubeconfig}.\nStart it with:\n\n    ${startLine}\n`,
-  );
+  });
 }
 
 function summaryText({ objects, ...summary }: SnapshotSummary): string {

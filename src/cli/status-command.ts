@@ -19,12 +19,13 @@ import {
   type WorkloadOverview,
 } from "#protocol/telemetry/overview.ts";
 import { verdictText } from "#protocol/telemetry/verdict.ts";
+import { type AnswerPart, joinAnswers, listFacts, verdictFacts } from "./answer.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";
 import { type PlaceFlags, sessionOpener } from "./objects/object-options.ts";
 import { retryInNamespace, selectOverview, withNamespaceFallback } from "./objects/with-share.ts";
 import { textTable } from "./output.ts";
-import { writesTable } from "./writes-text.ts";
+import { describeMostWrites } from "./writes-text.ts";
 
 export interface StatusFlags extends PlaceFlags {
   /** How long to wait for Ready, in milliseconds; by default there is only one check. */
@@ -59,7 +60,8 @@ export async function showFleetStatus(
   const { api, fleet, server } = await withNamespaceFallback(actions).connect(flags);
   const overview = overviewSchema.parse(successBody(await api.request({ method: "GET", path: overviewPath })));
   const shown = selectOverview(overview, flags, io);
-  io.out(`The fleet ${fleet} answers (asked ${server}).\n${overviewText(shown, extensions, io.nowMs())}`);
+  const heading = { text: `The fleet ${fleet} answers (asked ${server}).\n`, about: { fleet, server } };
+  await io.show(joinAnswers([heading, describeOverview(shown, extensions, io.nowMs())]));
 }
 
 /** Prints the workloads of one application, and the problems that concern it. */
@@ -95,9 +97,9 @@ export async function showApplicationStatus(
       projects.some(({ resource, name }) => resource === own.resource && name === own.name),
   );
   const listed = [...projects.filter(({ versions }) => versions && applications.length > 1), ...applications];
-  const text = overviewText({ applications, projects, attention, claims: [] }, [], io.nowMs(), listed);
+  const answer = describeOverview({ applications, projects, attention, claims: [] }, [], io.nowMs(), listed);
   const idle = `${name} in the namespace ${namespace} has no workload that runs or is about to`;
-  io.out(text.trimStart() || `${idle}. \`bramble get apps -A\` lists all namespaces.\n`);
+  await io.show({ ...answer, text: answer.text || `${idle}. \`bramble get apps -A\` lists all namespaces.\n` });
 }
 
 /** Prints the status. Throws `UsageError` if the board is not Ready when the wait ends. */
@@ -110,20 +112,28 @@ export async function showStatus(
   for (const problem of await actions.staticPodProblems(dataDir)) io.err(`static pods: ${problem}\n`);
   let said = "";
   await poll(io, { everyMs: askAgainMs, timeoutMs: wait ?? 0 }, async (isLate) => {
-    const { isReady, text, overview, voterOnly, isUnanswered } = await readStatus(actions, dataDir, wait === undefined);
+    const { own, text } = await readStatus(actions, dataDir, wait === undefined || io.wantsData());
+    const isReady = own?.ready === true;
     const rows = (await actions.ownHealth(dataDir)) ?? [];
     // Check local faults too: a board with a cloned SD card reads the original board's Node, which may be Ready.
     const isWell = isReady && !rows.some(({ condition }) => condition === "Ready");
     const reason = isReady ? "this board is not Ready" : text;
     if (isWell || isLate()) {
-      if (isWell) io.out(text);
-      if (rows.length > 0) io.out(faultsText(rows));
-      if (overview !== undefined) io.out(overviewText(overview, extensions, io.nowMs()));
-      io.out(await readBoardSections(dataDir, extensions));
+      const board = { name: own?.node, isVoter: own?.voter, isReady: isWell, reason: isWell ? undefined : reason };
+      const answer = joinAnswers([
+        {
+          text: `${isWell ? text : ""}${rows.length > 0 ? faultsText(rows) : ""}`,
+          about: { fleet: own?.fleet, server: own?.server, board, hasFleetAnswered: own?.overview !== undefined },
+          tables: { faults: listFacts(rows, "condition", "part", "since", "reason", "message", "remedy") },
+        },
+        describeOverview(own?.overview ?? { applications: [], attention: [], claims: [] }, extensions, io.nowMs()),
+        ...(await Promise.all(extensions.map(({ boardStatusSection }) => boardStatusSection?.(dataDir)))),
+        ...(own === undefined ? await readSectionsWithoutFleet(dataDir, extensions) : []),
+      ]);
+      await io.show(answer);
       if (isWell) return true;
-      if (isUnanswered) await showStatusWithoutFleet(dataDir, io, extensions);
       throw new UsageError(
-        `${reason}; see ${voterOnly ? "the log of its process or container" : "journalctl -u bramble"}`,
+        `${reason}; see ${own?.voterOnly ? "the log of its process or container" : "journalctl -u bramble"}`,
       );
     }
     // Each reason is printed once, so that new output means a change.
@@ -133,78 +143,100 @@ export async function showStatus(
   });
 }
 
-async function showStatusWithoutFleet(
-  dataDir: string,
-  io: CliContext,
-  extensions: readonly CliExtension[],
-): Promise<void> {
-  for (const { statusWithoutFleet } of extensions) {
-    // A failure here, such as an unreadable certificate, is also the cause that the command prints next.
-    const text = await statusWithoutFleet?.(dataDir).catch(() => undefined);
-    if (text !== undefined) io.out(`${text}\n`);
-  }
+/** A failure here, such as an unreadable certificate, is also the cause that the command prints next. */
+function readSectionsWithoutFleet(dataDir: string, extensions: readonly CliExtension[]) {
+  return Promise.all(extensions.map(({ statusWithoutFleet }) => statusWithoutFleet?.(dataDir).catch(() => undefined)));
 }
 
-/** Reads the board's status. An error, such as an unreachable voter, counts as not Ready. */
+/** Reads the board's status. After an error, such as an unreachable voter, there is only its text. */
 async function readStatus(
   actions: CliActions,
   dataDir: string,
   withOverview: boolean,
-): Promise<{ isReady: boolean; text: string; isUnanswered?: true } & Pick<OwnNode, "overview" | "voterOnly">> {
+): Promise<{ own?: OwnNode; text: string }> {
   try {
     const own = await actions.ownNode(dataDir, { withOverview });
-    const { overview } = own;
-    if (own.ready) return { overview, isReady: true, text: `${describeNode(own)}, and Ready.\n` };
-    return {
-      ...own,
-      isReady: false,
-      text: `${describeNode(own)}, but not Ready: ${own.reason || "no reason given"}`,
-    };
+    const verdict = own.ready ? "and Ready.\n" : `but not Ready: ${own.reason || "no reason given"}`;
+    return { own, text: `${describeNode(own)}, ${verdict}` };
   } catch (error) {
-    return { isReady: false, isUnanswered: true, text: messageOf(error) };
+    return { text: messageOf(error) };
   }
-}
-
-async function readBoardSections(dataDir: string, extensions: readonly CliExtension[]): Promise<string> {
-  const sections = await Promise.all(extensions.map(({ boardStatusSection }) => boardStatusSection?.(dataDir)));
-  return sections.map((section) => (section === undefined ? "" : `\n${section}`)).join("");
 }
 
 const problemsMax = 20;
 
 /** `listed` are the table's rows. */
-function overviewText(
+function describeOverview(
   overview: Overview,
   extensions: readonly CliExtension[],
   nowMs: number,
   listed = replaceGlobalServices(overview),
-): string {
-  const { applications, attention } = overview;
-  const added = extensions.map(({ statusSection }) => statusSection?.(overview));
-  const sections = [versionsText(overview, nowMs), ...added, writesTable(overview)].filter(
-    (section) => section !== undefined,
+): AnswerPart {
+  const findWord = createWordLookup(overview.applications);
+  const entries = listed.map((entry) => ({
+    ...entry,
+    application: entry.resource === "projects" ? `app/${applicationOfWorkload(entry).name}` : findWord(entry),
+    count: entry.resource.endsWith("jobs") ? undefined : entry,
+  }));
+  const rows = entries.map(({ namespace, application, count, verdict, addresses }) => [
+    namespace,
+    application,
+    count === undefined ? "-" : `${count.ready}/${count.desired}`,
+    verdictText(verdict, nowMs),
+    addresses[0] ?? "",
+  ]);
+  const versions = entries.flatMap(({ namespace, application, versions = [] }) =>
+    versions.map((version) => ({ ...version, namespace, application })),
   );
-  const findWord = createWordLookup(applications);
-  const rows = listed.map((entry) => {
-    const { namespace, resource, verdict, ready, desired, addresses } = entry;
-    return [
-      namespace,
-      resource === "projects" ? `app/${applicationOfWorkload(entry).name}` : findWord(entry),
-      resource.endsWith("jobs") ? "-" : `${ready}/${desired}`,
-      toOneLine(verdictText(verdict, nowMs)),
-      toOneLine(addresses[0] ?? ""),
-    ];
-  });
-  const problems = attention
-    .toSorted((one, other) => one.severity.localeCompare(other.severity))
+  return joinAnswers([
+    {
+      text: rows.length === 0 ? "" : textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows]),
+      items: listFacts(
+        entries,
+        "namespace",
+        "application",
+        { ready: ({ count }) => count?.ready, desired: ({ count }) => count?.desired },
+        verdictFacts,
+        "addresses",
+        "offlineBoards",
+        { revision: ({ revision }) => revision?.number },
+      ),
+    },
+    {
+      text: versionsText(overview, nowMs),
+      tables: {
+        versions: listFacts(
+          versions,
+          "namespace",
+          "application",
+          "name",
+          "revision",
+          "current",
+          "boards",
+          "offline",
+          "pinned",
+          "pinnedSince",
+        ),
+      },
+    },
+    ...extensions.map(({ statusSection }) => statusSection?.(overview)),
+    describeMostWrites(overview),
+    describeProblems(overview),
+  ]);
+}
+
+function describeProblems({ attention }: Overview): AnswerPart {
+  const problems = attention.toSorted((one, other) => one.severity.localeCompare(other.severity));
+  const lines = problems
     .slice(0, problemsMax)
     .map(({ severity, title, advice }) => `${severity}: ${toOneLine(title)}\n    ${toOneLine(advice)}\n`);
-  const more = attention.length > problemsMax ? `and ${attention.length - problemsMax} more\n` : "";
-  return [
-    rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,
-    ...sections.map((section) => `\n${section}`),
-    problems.length === 0 ? "" : `\n${problems.join("")}${more}`,
-  ].join("");
+  const more = problems.length > problemsMax ? `and ${problems.length - problemsMax} more\n` : "";
+  return {
+    text: `${lines.join("")}${more}`,
+    tables: {
+      problems: listFacts(problems, "id", "severity", "title", "advice", "since", "node", "namespace", "kind", "name"),
+    },
+  };
 }
 
 /** A Project takes the row of its first global service, and stands for all of them. */
@@ -215,7 +247,7 @@ function replaceGlobalServices({ applications, projects = [] }: Overview): reado
 }
 
 /** Lists the revisions of the applications with global services, and the other workloads whose boards are behind or pinned. */
-function versionsText(overview: Overview, nowMs: number): string | undefined {
+function versionsText(overview: Overview, nowMs: number): string {
   const hasSiblings = createSiblingTest(overview.applications);
   const lines = replaceGlobalServices(overview)
     .filter(({ revision, versions }) => revision || versions?.some(({ current, pinned }) => !current || pinned))
@@ -223,7 +255,7 @@ function versionsText(overview: Overview, nowMs: number): string | undefined {
       const text = [describeVersions([each], nowMs), describeChanged(each.revision)].filter(Boolean).join("; ");
       return `${nameWorkload(each, each.revision === undefined && hasSiblings(each))} runs ${toOneLine(text, 500)}\n`;
     });
-  return lines.length === 0 ? undefined : lines.join("");
+  return lines.join("");
 }
 
 function faultsText(rows: readonly HealthRow[]): string {

@@ -1,8 +1,10 @@
 /** Registers the commands of `bramble telemetry`. */
+
 import type { Command } from "commander";
 import { defaultTelemetryPort } from "#protocol/join-exchange.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import { nameParser, portParser } from "./option-values.ts";
+import { formatOption } from "./output.ts";
 import { addConnectionOptions } from "./shared-options.ts";
 import { grantTelemetry, listTelemetryGrants, revokeTelemetry } from "./telemetry-grants.ts";
 
@@ -18,9 +20,9 @@ export function addTelemetryCommands(program: Command, actions: CliActions, io: 
     .action(async (name: string, flags: AdministratorFiles & { port: number }) => {
       await grantTelemetry(await actions.connect(flags), name, flags.port, io);
     });
-  addConnectionOptions(telemetry.command("list").description("show the grants")).action(
-    async (flags: AdministratorFiles) => listTelemetryGrants(await actions.connect(flags), io),
-  );
+  addConnectionOptions(telemetry.command("list").description("show the grants"))
+    .addOption(formatOption())
+    .action(async (flags: AdministratorFiles) => listTelemetryGrants(await actions.connect(flags), io));
   addConnectionOptions(telemetry.command("revoke").description("revoke a grant"))
     .argument("<name>", "name of the reader", nameParser("the name"))
     .action(async (name: string, flags: AdministratorFiles) => revokeTelemetry(await actions.connect(flags), name, io));

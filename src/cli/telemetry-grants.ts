@@ -8,6 +8,7 @@ import type { HeldRole } from "#protocol/access/bindings.ts";
 import { telemetryRoot } from "#protocol/telemetry/topics.ts";
 import { createGrant } from "./access/create-grant.ts";
 import { readFleetCa } from "./access/read-fleet-ca.ts";
+import { listFacts } from "./answer.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
@@ -42,13 +43,13 @@ Revoke the grant with: bramble telemetry revoke ${name}
 
 export async function listTelemetryGrants({ api }: FleetConnection, io: CliContext): Promise<void> {
   const grants = await listGrants(createSender(api), telemetryGrants);
-  if (grants.length === 0) {
-    io.err("There are no grants. Create one with: bramble telemetry grant NAME\n");
-    return;
-  }
   const rows = grants.map(({ name, since = "", hasEnded }) => [name, since, hasEnded ? endedGrantNote : ""]);
   const noteHeading = grants.some(({ hasEnded }) => hasEnded) ? "NOTE" : "";
-  io.out(textTable([["NAME", "SINCE", noteHeading], ...rows]));
+  await io.show({
+    text: textTable([["NAME", "SINCE", noteHeading], ...rows]),
+    ifEmpty: "There are no grants. Create one with: bramble telemetry grant NAME\n",
+    items: listFacts(grants, "name", "since", "hasEnded"),
+  });
 }
 
 export async function revokeTelemetry({ api }: FleetConnection, name: string, io: CliContext): Promise<void> {

@@ -12,6 +12,7 @@ import { UsageError } from "#lib/errors.ts";
 import { parseAddress } from "#lib/ipv4.ts";
 import { formatJoinToken, newTokenCredential } from "#lib/join-token.ts";
 import { fetchTokens, removeToken } from "#protocol/access/join-tokens.ts";
+import { listFacts } from "./answer.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
@@ -77,17 +78,26 @@ async function findOutsideServer({ api, server }: FleetConnection): Promise<stri
 
 export async function listTokens({ api }: FleetConnection, io: CliContext): Promise<void> {
   const tokens = await fetchTokens(createSender(api));
-  if (tokens.length === 0) {
-    io.err("There are no tokens. Create one with: bramble token create\n");
-    return;
-  }
   const rows = tokens.map(({ id, expiration, voter, approval, description }) => [
     id,
     formatExpiry(expiration, io.nowMs()),
     approval ? "approval" : voter ? "boards and voters" : "boards",
     description,
   ]);
-  io.out(textTable([["ID", "EXPIRES", "FOR", "DESCRIPTION"], ...rows]));
+  await io.show({
+    text: textTable([["ID", "EXPIRES", "FOR", "DESCRIPTION"], ...rows]),
+    ifEmpty: "There are no tokens. Create one with: bramble token create\n",
+    items: listFacts(
+      tokens,
+      "id",
+      {
+        expires: ({ expiration }) => expiration,
+        isForVoters: ({ voter }) => voter,
+        needsApproval: ({ approval }) => approval === true,
+      },
+      "description",
+    ),
+  });
 }
 
 /** Deletes a join token. `reference` is its id, or the whole token. */

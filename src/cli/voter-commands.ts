@@ -17,19 +17,17 @@ import {
   votersPath,
 } from "#protocol/operations-exchange.ts";
 import { chooseSuccessor, explainEvenVoterCount } from "#protocol/voter-removal.ts";
+import { type Answer, listFacts } from "./answer.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
-import { type OutputFormat, textTable } from "./output.ts";
+import { textTable } from "./output.ts";
 
 const askEveryMs = 250;
 /** How long to wait for a new voter. A running board normally joins and catches up in about a minute. */
 const joinMsMax = 120_000;
 
-export async function showVoters(fleet: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
-  const { voters, invited, ...rest } = await fetchVotersFromLeader(fleet);
-  if (output === "json") {
-    io.out(`${JSON.stringify({ ...rest, voters, invited }, undefined, 2)}\n`);
-    return;
-  }
+export async function showVoters(fleet: FleetConnection, io: CliContext): Promise<void> {
+  const json = await fetchVotersFromLeader(fleet);
+  const { voters, invited } = json;
   const rows = voters.map(({ node, id, address, role, leader, matchIndex, lag, voterOnly }) => [
     node,
     id,
@@ -38,19 +36,31 @@ export async function showVoters(fleet: FleetConnection, output: OutputFormat, i
     matchIndex === undefined ? "" : String(matchIndex),
     lag === undefined ? "" : String(lag),
   ]);
-  const waiting = invited
-    .filter((board) => !voters.some(({ node }) => node === board))
-    .map((node) => [node, "", "", "invited", "", ""]);
-  io.out(textTable([["NODE", "ID", "ADDRESS", "ROLE", "LOG INDEX", "LAG"], ...rows, ...waiting]));
+  const waiting = invited.filter((board) => !voters.some(({ node }) => node === board));
+  const heads = ["NODE", "ID", "ADDRESS", "ROLE", "LOG INDEX", "LAG"];
+  const all: Partial<Omit<VoterStatus, "role"> & { role: string }>[] = [
+    ...voters,
+    ...waiting.map((node) => ({ node, role: "invited" })),
+  ];
+  await io.show({
+    text: textTable([heads, ...rows, ...waiting.map((node) => [node, "", "", "invited"])]),
+    items: listFacts(
+      all,
+      "node",
+      "id",
+      "address",
+      "role",
+      "leader",
+      { voterOnly: ({ voterOnly }) => voterOnly !== undefined },
+      "matchIndex",
+      "lag",
+    ),
+    json,
+  });
 }
 
 /** Invites a board, and resolves once it is a voter. */
-export async function addVoter(
-  fleet: FleetConnection,
-  node: string,
-  output: OutputFormat,
-  io: CliContext,
-): Promise<void> {
+export async function addVoter(fleet: FleetConnection, node: string, io: CliContext): Promise<Answer> {
   const { voters } = await fetchVoters(fleet.api);
   await post(fleet.api, inviteVoterPath, { node });
   io.err(`${node} is invited to become a voter\n`);
@@ -69,16 +79,11 @@ export async function addVoter(
       `${node} has not become a voter within ${joinMsMax / 1000} s: it will do so once it is reachable; cancel with \`bramble voters remove ${node}\``,
     );
   }
-  printResult(output, io, { voter: added.id, node }, `${node} is a voter: ${added.id}`);
+  return { text: `${node} is a voter: ${added.id}\n`, json: { voter: added.id, node }, isOneLine: true };
 }
 
 /** Removes a voter, given by board name or voter id. If it is the leader, leadership is transferred first. */
-export async function removeVoter(
-  fleet: FleetConnection,
-  reference: string,
-  output: OutputFormat,
-  io: CliContext,
-): Promise<void> {
+export async function removeVoter(fleet: FleetConnection, reference: string, io: CliContext): Promise<Answer> {
   const before = await fetchVotersFromLeader(fleet);
   const leaving = before.voters.find((voter) => matchesReference(voter, reference) && voter.leader);
   if (leaving !== undefined) {
@@ -92,9 +97,9 @@ export async function removeVoter(
   }
   const now = await fetchVotersFromLeader(fleet);
   const removed = await post(leaderApi(fleet, now), removeVoterPath, { voter: reference });
-  printResult(output, io, removed, `${reference} is no longer a voter`);
   const remaining = now.voters.filter((voter) => !matchesReference(voter, reference)).length;
   if (remaining < now.voters.length) warnOfVoterCount(remaining, io);
+  return { text: `${reference} is no longer a voter\n`, json: removed, isOneLine: true };
 }
 
 /** Warns if `count`, the number of voters after a change, is even. */
@@ -108,7 +113,7 @@ export function warnOfVoterCount(count: number, io: CliContext): void {
 export async function leaveVoters(fleet: FleetConnection, node: string, io: CliContext): Promise<boolean> {
   const { voters } = await fetchVotersFromLeader(fleet);
   const isVoter = voters.some((voter) => voter.node === node);
-  if (isVoter) await removeVoter(fleet, node, "text", io);
+  if (isVoter) io.out((await removeVoter(fleet, node, io)).text);
   return isVoter;
 }
 
@@ -119,25 +124,23 @@ export async function leaveVoters(fleet: FleetConnection, node: string, io: CliC
 export async function removeBoard(
   fleet: FleetConnection,
   node: string,
-  output: OutputFormat,
   io: CliContext,
 ): Promise<{ readonly fleet: FleetConnection; readonly wasVoter: boolean }> {
   const wasVoter = await leaveVoters(fleet, node, { ...io, out: io.err });
   const api = leaderApi(fleet, await fetchVotersFromLeader(fleet));
   const removed = await post(api, removeBoardPath, { node });
-  printResult(output, io, removed, `${node} is removed from the fleet, which refuses its certificate from now on`);
+  await io.show({
+    text: `${node} is removed from the fleet, which refuses its certificate from now on\n`,
+    json: removed,
+    isOneLine: true,
+  });
   return { fleet: { ...fleet, api }, wasVoter };
 }
 
-export async function transferLeadership(
-  fleet: FleetConnection,
-  reference: string,
-  output: OutputFormat,
-  io: CliContext,
-): Promise<void> {
+export async function transferLeadership(fleet: FleetConnection, reference: string): Promise<Answer> {
   const before = await fetchVotersFromLeader(fleet);
   const reply = await post(leaderApi(fleet, before), transferPath, { voter: reference });
-  printResult(output, io, reply, `${reference} is the leader`);
+  return { text: `${reference} is the leader\n`, json: reply, isOneLine: true };
 }
 
 /** Fetches the voters from the leader, which alone tracks their lag. Falls back to the first voter's response. */
@@ -191,8 +194,4 @@ async function ignoreServerErrors<T>(look: () => Promise<T | undefined>, isLast:
 
 function matchesReference({ id, node }: VoterStatus, reference: string): boolean {
   return id === reference || node === reference;
-}
-
-function printResult(output: OutputFormat, io: CliContext, reply: unknown, line: string): void {
-  io.out(output === "json" ? `${JSON.stringify(reply)}\n` : `${line}\n`);
 }

@@ -5,7 +5,7 @@ export class TerminalError extends Error {
 
 /**
  * An invalid request, or a missing requirement on the machine. The command line prints only `message`, one line that
- * says what to do, and exits with 1.
+ * says what to do.
  */
 export class UsageError extends Error {
   override readonly name = "UsageError";

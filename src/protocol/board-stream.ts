@@ -86,7 +86,7 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("hardware") }),
   /** The board's devices, as JSON on channel 1; see `board-devices.ts`. */
   z.object({ type: z.literal("devices") }),
-  /** The board's uplink traffic, as JSON on channel 1; see `uplinkUseSchema`. */
+  /** The board's uplink traffic, as JSON on channel 1; see `uplinkRecordSchema`. */
   z.object({ type: z.literal("uplink") }),
   /** The space that the trash has on each disk, as JSON on channel 1; see `trashSpaceSchema`. */
   z.object({ type: z.literal("trashSpace") }),

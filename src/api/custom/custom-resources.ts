@@ -137,12 +137,17 @@ function buildColumns({ additionalPrinterColumns = [] }: CustomVersion): Column<
   if (additionalPrinterColumns.length === 0) return [nameColumn, ageColumn];
   const own = additionalPrinterColumns.map(({ name, type, description, priority = 0, jsonPath }) => {
     const path = parseJsonPath(jsonPath);
+    const read = (object: ApiObject) => (path === undefined ? undefined : valuesAt(path, object)[0]);
     const column: Column<ApiObject> = {
       name,
       type: type === "integer" || type === "boolean" ? type : "string",
       description: description || `Custom resource definition column (in JSONPath format): ${jsonPath}`,
       wide: priority > 0,
-      cell: (object, nowMs) => formatCell(type, path === undefined ? undefined : valuesAt(path, object)[0], nowMs),
+      cell: (object, nowMs) => formatCell(type, read(object), nowMs),
+      ...(type === "number" && {
+        values: { [name]: (object) => [read(object)].find((value) => typeof value === "number") },
+      }),
+      ...(type === "date" && { values: { [name]: (object) => formatCell("string", read(object), 0) } }),
     };
     return column;
   });

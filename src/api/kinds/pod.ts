@@ -34,9 +34,19 @@ export type Pod = z.infer<typeof podSchema>;
 
 const podColumns: readonly Column<Pod>[] = [
   nameColumn,
-  { name: "Ready", description: "Ready containers of all.", cell: readyText },
+  {
+    name: "Ready",
+    description: "Ready containers of all.",
+    cell: (pod) => `${readyCount(pod)}/${containerCount(pod)}`,
+    values: { Ready: readyCount, Containers: containerCount },
+  },
   { name: "Status", description: "What the pod does, or what keeps it from running.", cell: podStatusText },
-  { name: "Restarts", description: "How often containers were restarted.", cell: (pod) => `${restartCount(pod)}` },
+  {
+    name: "Restarts",
+    description: "How often containers were restarted.",
+    cell: (pod) => `${restartCount(pod)}`,
+    values: { Restarts: restartCount },
+  },
   ageColumn,
   { name: "IP", description: "The pod's address.", wide: true, cell: ({ status }) => orNone(status.podIP) },
   { name: "Node", description: "The pod's board.", wide: true, cell: ({ spec }) => orNone(spec.nodeName) },
@@ -53,8 +63,8 @@ function sidecarNames(pod: Pod): ReadonlySet<string> {
   return new Set(sidecarsOf(pod).map(({ name }) => name));
 }
 
-function readyText(pod: Pod): string {
-  return `${readyCount(pod)}/${pod.spec.containers.length + sidecarNames(pod).size}`;
+function containerCount(pod: Pod): number {
+  return pod.spec.containers.length + sidecarNames(pod).size;
 }
 
 /** Counts the ready containers, including sidecars. */

@@ -123,5 +123,5 @@ function negotiateRendering({ request, target }: HttpExchange, resource: AnyReso
   if (included !== "None" && included !== "Metadata" && included !== "Object") {
     throw ApiError.badRequest(`includeObject: "${included}" must be None, Metadata or Object`);
   }
-  return { form, included };
+  return { form, included, asValues: target.query["cells"] === "values" };
 }

@@ -13,6 +13,8 @@ export type IncludedObject = "None" | "Metadata" | "Object";
 export interface Rendering {
   readonly form: ResponseForm;
   readonly included: IncludedObject;
+  /** A Table has the columns for programs. */
+  readonly asValues?: boolean;
 }
 
 /** Renders an object or list of `resource` in the requested form. A `Status` is returned unchanged. */
@@ -26,7 +28,7 @@ export function renderBody(
   if (form.form === "plain" || resource === undefined) return body;
   const whole = asListOrObject(body, resource);
   if (whole === undefined) return body;
-  if (form.form === "table") return tableOf(resource, whole, form.version, rendering.included, nowMs);
+  if (form.form === "table") return tableOf(resource, whole, form.version, rendering, nowMs);
   if (whole.type === "object") return partialMetadata(whole.object, form.version);
   const { list } = whole;
   return {
@@ -74,18 +76,19 @@ function tableOf(
   resource: AnyResource,
   whole: ListOrObject,
   version: string,
-  included: IncludedObject,
+  { included, asValues }: Rendering,
   nowMs: number,
 ): Table {
   const objects = whole.type === "list" ? whole.list.items : [whole.object];
   const { resourceVersion } = whole.type === "list" ? whole.list.metadata : whole.object.metadata;
+  const columns = asValues ? resource.valueColumns() : resource.columns;
   return {
     kind: "Table",
     apiVersion: `meta.k8s.io/${version}`,
     metadata: whole.type === "list" ? whole.list.metadata : { resourceVersion },
-    columnDefinitions: resource.columns,
+    columnDefinitions: columns,
     rows: objects.map((object): TableRow => {
-      const cells = isBookmark(object) ? resource.columns.map(() => null) : resource.row(object, nowMs);
+      const cells = isBookmark(object) ? columns.map(() => null) : resource.row(object, nowMs, asValues);
       if (included === "None") return { cells };
       return { cells, object: included === "Object" ? object : rowMetadata(object, version) };
     }),

@@ -8,9 +8,10 @@ import { toOneLine } from "#lib/one-line.ts";
 import { fetchCertificates } from "#protocol/access/certificates.ts";
 import type { Credential } from "#protocol/access/credential.ts";
 import { listCredentials, readAccessState, type Survey, userCredential } from "#protocol/access/list-credentials.ts";
+import { listFacts } from "../answer.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../cli-actions.ts";
 import { nameParser } from "../option-values.ts";
-import { formatOption, type OutputFormat, textTable } from "../output.ts";
+import { formatOption, textTable } from "../output.ts";
 import { addConnectionOptions } from "../shared-options.ts";
 import { findVoterWarnings } from "./check-voters.ts";
 import { type GrantFlags, grantAccess } from "./grant-access.ts";
@@ -21,9 +22,7 @@ export function addAccessCommands(program: Command, actions: CliActions, io: Cli
   const access = program.command("access").description("show who can get into the fleet; grant and revoke access");
   addConnectionOptions(access.command("list").description("show certificates, people, browsers, readers and tokens"))
     .addOption(formatOption())
-    .action(async (flags: AdministratorFiles & { output: OutputFormat }) =>
-      showAccess(await actions.connect(flags), flags.output, io),
-    );
+    .action(async (flags: AdministratorFiles) => showAccess(await actions.connect(flags), io));
   addConnectionOptions(access.command("grant").description("print a new kubeconfig for a person or a laptop"))
     .argument("<name>", "name of the grant, as in work-laptop", nameParser("the name"))
     .requiredOption("--role <role>", "view, edit, admin, cluster-admin, or a role of your own")
@@ -47,18 +46,20 @@ async function surveyAccess(api: ApiTransport, io: CliContext): Promise<Survey> 
   return readAccessState(send, certificates, io.nowMs());
 }
 
-async function showAccess({ api }: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
+async function showAccess({ api }: FleetConnection, io: CliContext): Promise<void> {
   const credentials = await listCredentials(await surveyAccess(api, io));
-  if (output === "json") {
-    io.out(`${JSON.stringify({ credentials: credentials.map(({ roles: _, ...shown }) => shown) }, undefined, 2)}\n`);
-    return;
-  }
   const rows = credentials.map(({ id, holder, rights, since = "", expires = "", renews, isCaller }) => {
     const end = renews ? "renews itself" : expires.slice(0, 10);
     const cells = [id, isCaller ? `${holder} (you)` : holder, rights, since.slice(0, 10), end];
     return cells.map((cell) => toOneLine(cell, cellLengthMax));
   });
-  io.out(textTable([["ID", "HOLDER", "RIGHTS", "SINCE", "EXPIRES"], ...rows]));
+  await io.show({
+    text: textTable([["ID", "HOLDER", "RIGHTS", "SINCE", "EXPIRES"], ...rows]),
+    items: listFacts(credentials, "id", "holder", "isCaller", "rights", "since", "expires", {
+      renews: ({ renews }) => renews === true,
+    }),
+    json: { credentials: credentials.map(({ roles: _, ...shown }) => shown) },
+  });
 }
 
 async function revokeAccess(fleet: FleetConnection, id: string, isConfirmed: boolean, io: CliContext): Promise<void> {

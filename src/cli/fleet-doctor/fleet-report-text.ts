@@ -1,7 +1,9 @@
-/** The report of `bramble doctor --fleet`, for people. */
+/** The report of `bramble doctor --fleet`. */
+
 import { type Failure, type FleetCheck, fleetChecks, shortList } from "#doctor/fleet/failure.ts";
 import type { FleetReport, PairRow, Verdict } from "#doctor/fleet/judge-fleet.ts";
 import { allPairsBoardsMax } from "#doctor/fleet/plan.ts";
+import { type Answer, listFacts } from "../answer.ts";
 import { textTable } from "../output.ts";
 
 const headings: Readonly<Record<FleetCheck, string>> = {
@@ -15,7 +17,20 @@ const headings: Readonly<Record<FleetCheck, string>> = {
 };
 const cells: Readonly<Record<Verdict, string>> = { ok: "ok", failed: "FAILED", untried: "-" };
 
-export function fleetReportText(report: FleetReport): string {
+export function describeFleetReport(report: FleetReport): Answer {
+  const boards = report.boards.map(({ checks, ...board }) => ({ ...board, ...checks }));
+  return {
+    text: fleetReportText(report),
+    items: listFacts(boards, "name", "state", "marks", ...fleetChecks),
+    tables: {
+      pairs: listFacts(report.pairs, "from", "to", "pods", "large"),
+      failures: listFacts(report.failures, "boards", "checks", "what", "cause", "remedy"),
+    },
+    json: report,
+  };
+}
+
+function fleetReportText(report: FleetReport): string {
   const { boards, failures } = report;
   const matrix = textTable([
     ["BOARD", "STATE", ...fleetChecks.map((check) => headings[check])],

@@ -1,5 +1,6 @@
 /** Registers `bramble local`: the pods of this board, for a person at a board that cannot reach its fleet. */
-import { type Command, Option } from "commander";
+
+import type { Command } from "commander";
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import { selectorOption } from "../objects/object-options.ts";
 import {
@@ -10,6 +11,7 @@ import {
   requireSuccess,
   toLogsFlags,
 } from "../objects/pod-commands.ts";
+import { createOutputOption } from "../output.ts";
 import { dataDirOption } from "../shared-options.ts";
 import type { RestartOptions } from "./local-pods.ts";
 import { type LocalListFlags, type LocalPlace, LocalSession } from "./local-session.ts";
@@ -26,7 +28,7 @@ export function addLocalCommands(program: Command, actions: CliActions, io: CliC
 
   command("pods", "show the pods of this board")
     .argument("[pod...]", "by default all")
-    .addOption(new Option("-o, --output <form>", "wide or json").choices(["wide", "json"]))
+    .addOption(createOutputOption(["wide", "json", "csv"]))
     .addOption(selectorOption())
     .option("--show-labels", "show the labels", false)
     .action(async (pods: string[], flags: LocalPlace & LocalListFlags) => (await open(flags)).list(pods, flags));

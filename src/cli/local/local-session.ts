@@ -1,11 +1,13 @@
 /** The operations on this board's pods: list, show logs, run a command, restart. */
+
 import { formatAge } from "#api/printing.ts";
 import { matchesRequirements } from "#api/selectors/label-selector.ts";
 import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
 import { UsageError } from "#lib/errors.ts";
+import { listFacts } from "../answer.ts";
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import { type LogsFlags, printLogs } from "../objects/logs-command.ts";
-import { parseTable, tableText } from "../objects/table-text.ts";
+import { listLabels, parseTable, tableText } from "../objects/table-text.ts";
 import type { LocalCommand, LocalPod, LocalPods, RestartOptions } from "./local-pods.ts";
 
 export interface LocalPlace {
@@ -52,15 +54,28 @@ export class LocalSession {
   }
 
   /** Lists the pods named in `words`, or all pods. */
-  list(words: readonly string[], { output, selector, showLabels }: LocalListFlags): void {
+  list(words: readonly string[], { output, selector, showLabels }: LocalListFlags): Promise<void> {
     const pods = words.length > 0 ? words.map((word) => this.#findPod(word)) : this.#selectPods(selector);
-    if (output === "json") this.#io.out(`${JSON.stringify({ board: this.#board.node, pods }, undefined, 2)}\n`);
-    else if (pods.length === 0) this.#io.err(`No pods found ${this.#describeScope()}.\n`);
-    else {
-      const rows = pods.map((pod) => podTableRow(pod, this.#io.nowMs()));
-      const view = { wide: output === "wide", showNamespace: this.#namespace === undefined, showLabels };
-      this.#io.out(tableText(parseTable({ columnDefinitions, rows }), { ...view, headers: true, namePrefix: "" }));
-    }
+    const rows = pods.map((pod) => podTableRow(pod, this.#io.nowMs()));
+    const view = { wide: output === "wide", showNamespace: this.#namespace === undefined, showLabels };
+    return this.#io.show({
+      text: tableText(parseTable({ columnDefinitions, rows }), { ...view, headers: true, namePrefix: "" }),
+      ifEmpty: `No pods found ${this.#describeScope()}.\n`,
+      items: listFacts(
+        pods,
+        "namespace",
+        "name",
+        "running",
+        "desired",
+        "status",
+        "restarts",
+        "createdAt",
+        "address",
+        "containers",
+        { labels: ({ labels }) => labels && listLabels(labels) },
+      ),
+      json: { board: this.#board.node, pods },
+    });
   }
 
   async logs(word: string | undefined, flags: LogsFlags): Promise<void> {

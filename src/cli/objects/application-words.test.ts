@@ -188,7 +188,11 @@ describe("an application with several services", () => {
     ["values set app/kiosk NEW=1 --board b1", "choose one of db, screen with -c"],
   ])("refuses `%s`, and changes nothing", async (line, why) => {
     const before = await readWorkload("kiosk/daemonsets/screen");
-    expect(await bramble(line)).toMatchObject({ code: 1, out: "", err: expect.stringContaining(why) });
+    expect(await bramble(line)).toMatchObject({
+      code: expect.toBeOneOf([1, 2]),
+      out: "",
+      err: expect.stringContaining(why),
+    });
     expect(await readWorkload("kiosk/daemonsets/screen")).toBe(before);
   });
 

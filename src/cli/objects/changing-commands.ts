@@ -5,8 +5,8 @@ import { UsageError } from "#lib/errors.ts";
 import type { CliExtension } from "../command-set.ts";
 import { type DeleteApplicationFlags, parseApplications, yesOption } from "./application-words.ts";
 import type { ApplyFlags } from "./apply-command.ts";
-import { diffFailed, diffObjects, withDiffStatus } from "./diff-command.ts";
-import { ExitCode } from "./exit-code.ts";
+import { diffObjects } from "./diff-command.ts";
+import { ExitCode, failedCode, givesVerdict } from "./exit-code.ts";
 import type { FileFlags, InputFormat } from "./input-format.ts";
 import type { labelOrAnnotate, Mark } from "./mark-commands.ts";
 import {
@@ -48,20 +48,16 @@ export function addChangingCommands(
     program.command("diff").description("show what apply would change; exit with 1 if anything would"),
     input,
   )
-    .exitOverride((error) => {
-      throw error.exitCode === 0 ? error : new ExitCode(diffFailed, "");
-    })
-    .action((flags: Flags & FileFlags & Parameters<typeof diffObjects>[2]) =>
-      withDiffStatus(async () => {
-        const session = await open(flags);
-        let differs = false;
-        for (const batch of await input.batches(session, { ...flags, isPreview: true })) {
-          await batch.prepare?.(true);
-          differs = (await diffObjects(session, { ...batch, retire: input.retire }, flags)) || differs;
-        }
-        return differs;
-      }),
-    );
+    .setOptionValue(givesVerdict, true)
+    .action(async (flags: Flags & FileFlags & Parameters<typeof diffObjects>[2]) => {
+      const session = await open(flags);
+      let differs = false;
+      for (const batch of await input.batches(session, { ...flags, isPreview: true })) {
+        await batch.prepare?.(true);
+        differs = (await diffObjects(session, { ...batch, retire: input.retire }, flags)) || differs;
+      }
+      if (differs) throw new ExitCode(failedCode, "");
+    });
   input
     .addOptions(
       namespacedCommand(

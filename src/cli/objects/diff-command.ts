@@ -1,23 +1,10 @@
 /** `bramble diff`: shows what `bramble apply` would change, from a dry run on the server. */
 
 import { formatPlainName } from "#api/requests/plain-objects.ts";
-import { messageOf } from "#lib/errors.ts";
 import { type Applied, type ApplyFlags, applyManifest, ConflictError, selectManifests } from "./apply-command.ts";
-import { ExitCode } from "./exit-code.ts";
 import { findObjectsToPrune } from "./find-pruned.ts";
 import type { Batch } from "./input-format.ts";
 import type { ObjectSession } from "./object-session.ts";
-
-/** The exit status for an error. As with `kubectl diff`, 0 means no differences and 1 means some. */
-export const diffFailed = 2;
-
-/** Runs `compare`, which returns whether there are differences, and turns the result into diff's exit status. */
-export async function withDiffStatus(compare: () => Promise<boolean>): Promise<void> {
-  const differs = await compare().catch((error: unknown) => {
-    throw new ExitCode(diffFailed, `bramble: ${messageOf(error).replaceAll("\n", " ")}`);
-  });
-  if (differs) throw new ExitCode(1, "");
-}
 
 /** Prints the differences between the manifests and the live objects. Returns whether there are any. */
 export async function diffObjects(

@@ -3,6 +3,7 @@
 import { shortDuration } from "#api/printing.ts";
 import { parsePlainList } from "#api/requests/plain-objects.ts";
 import { fieldEquals } from "#api/selectors/field-selector.ts";
+import { listFacts, toIsoTime } from "../answer.ts";
 import { textTable } from "../output.ts";
 import { fieldText, lastSeenMs } from "./describe-command.ts";
 import { findApplicationWord, isPartOf } from "./named-application.ts";
@@ -29,19 +30,35 @@ export async function showEvents(opened: ObjectSession, flags: EventsFlags): Pro
     (flags.types === undefined || flags.types.includes(fieldText(event, "type"))) &&
     (application === undefined || isPartOf(application, readSubject(event)));
   const events = list.items.filter(isShown).sort((one, other) => lastSeenMs(one) - lastSeenMs(other));
-  if (events.length === 0 && !flags.watch) session.io.err("No events found.\n");
-  else {
-    const withNamespace = session.namespace === undefined;
-    const header = [...(withNamespace ? ["NAMESPACE"] : []), "LAST SEEN", "TYPE", "REASON", "OBJECT", "MESSAGE"];
-    session.io.out(textTable([header, ...events.map((event) => eventRow(event, session, withNamespace))]));
-    if (!flags.watch) return;
-    const watch = { ...query, watch: "true", resourceVersion: list.metadata.resourceVersion ?? "0" };
-    for await (const { type, object } of watchUntilInterrupted(session, { method: "GET", path, query: watch })) {
-      if (type === "DELETED") continue;
-      const event = parsePlainObject(object);
-      if (isShown(event)) session.io.out(textTable([eventRow(event, session, withNamespace)]));
-    }
+  const withNamespace = session.namespace === undefined;
+  const header = [...(withNamespace ? ["NAMESPACE"] : []), "LAST SEEN", "TYPE", "REASON", "OBJECT", "MESSAGE"];
+  const show = (some: readonly PlainObject[], heads: readonly string[][]) =>
+    session.io.show({
+      text: textTable([...heads, ...some.map((event) => eventRow(event, session, withNamespace))]),
+      ifEmpty: flags.watch ? undefined : "No events found.\n",
+      items: listEventFacts(some),
+      isOneLine: flags.watch,
+    });
+  await show(events, [header]);
+  if (!flags.watch) return;
+  const watch = { ...query, watch: "true", resourceVersion: list.metadata.resourceVersion ?? "0" };
+  for await (const { type, object } of watchUntilInterrupted(session, { method: "GET", path, query: watch })) {
+    if (type === "DELETED") continue;
+    const event = parsePlainObject(object);
+    if (isShown(event)) await show([event], []);
   }
+}
+
+function listEventFacts(events: readonly PlainObject[]) {
+  return listFacts(events, {
+    namespace: ({ metadata }) => metadata.namespace,
+    lastSeen: (event) => toIsoTime(lastSeenMs(event) || undefined),
+    type: (event) => fieldText(event, "type"),
+    reason: (event) => fieldText(event, "reason"),
+    kind: (event) => readSubject(event).kind,
+    name: (event) => readSubject(event).name,
+    message: (event) => fieldText(event, "message"),
+  });
 }
 
 function readSubject({ involvedObject }: PlainObject): { readonly kind: string; readonly name: string } {

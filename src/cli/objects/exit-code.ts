@@ -1,3 +1,15 @@
+/** The exit codes of commands. `docs/guides/scripts.md` states them for users. */
+import { UsageError } from "#lib/errors.ts";
+
+export const failedCode = 1;
+export const wrongCallCode = 2;
+
+/** An option value for commands whose `failedCode` is a verdict. Their other errors end with `wrongCallCode`. */
+export const givesVerdict = "givesVerdict";
+
+/** The verdict that a rollout has failed, or has not ended in the time that it was given. */
+export class RolloutError extends UsageError {}
+
 /** Ends the program with a specific exit code, after printing the message unless it is empty. */
 export class ExitCode extends Error {
   override readonly name = "ExitCode";

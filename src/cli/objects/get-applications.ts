@@ -5,12 +5,12 @@ import { applicationKey, applicationOfWorkload } from "#api/rules/applications/a
 import type { Application } from "#api/rules/applications/find-applications.ts";
 import { listApplications } from "#api/rules/applications/read-applications.ts";
 import { hasStatus, httpStatus } from "#api/send-request.ts";
-import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
 import { UsageError } from "#lib/errors.ts";
 import { sharePath } from "#protocol/namespace-share.ts";
 import { describeChanged, describeVersions, isUniform, listCounted } from "#protocol/telemetry/describe-versions.ts";
 import { type Overview, overviewPath, overviewSchema, type WorkloadOverview } from "#protocol/telemetry/overview.ts";
 import { combineVerdicts, type Verdict, verdictText } from "#protocol/telemetry/verdict.ts";
+import { listFacts, verdictFacts } from "../answer.ts";
 import { textTable } from "../output.ts";
 import type { NamedApplications } from "./application-words.ts";
 import { findNamed } from "./find-named-applications.ts";
@@ -31,14 +31,29 @@ export async function getApplications(named: NamedApplications, flags: GetFlags)
     : listApplications(session.request, namespace));
   const overview = await readOverview(session, applications[0]?.namespace ?? namespace);
   const rows = applications.map((application) => toRow(application, overview));
-  if (output === "json" || output === "yaml") {
-    const shown = names.length === 1 ? rows[0] : { items: rows };
-    if (shown !== undefined)
-      io.verbatim.out(output === "json" ? `${JSON.stringify(shown, undefined, 4)}\n` : yamlText(shown));
-    return;
-  }
   if (output === "name") return io.out(rows.map(({ name }) => `application/${name}\n`).join(""));
-  io.out(formatRows(session, rows, flags));
+  if (names.length === 1 && rows.length === 0) return;
+  await io.show({
+    text: formatRows(session, rows, flags),
+    items: listFacts(
+      rows,
+      "namespace",
+      "name",
+      "type",
+      {
+        ready: (row) => countReady(row)?.ready,
+        desired: (row) => countReady(row)?.desired,
+      },
+      verdictFacts,
+      "addresses",
+      {
+        revision: ({ project }) => project?.revision?.number,
+        versions: (row) => listCounted<Counted>(row).flatMap(({ versions = [] }) => versions.map(({ name }) => name)),
+      },
+    ),
+    json: names.length === 1 ? rows[0] : { items: rows },
+    omitsHeading: !flags.headers,
+  });
   if (names.length > 0) return;
   if (rows.length === 0)
     io.err(`No applications found${namespace === undefined ? "" : ` in the namespace ${namespace}`}.\n`);
@@ -80,22 +95,28 @@ function toRow({ namespace, name, type, workloads }: Application, overview: Over
   };
 }
 
+/** Undefined for an application that has only jobs. */
+function countReady(row: Row): Pick<Counted, "ready" | "desired"> | undefined {
+  const lasting = listCounted<Counted>(row).filter(
+    ({ resource, revision, versions }) => !resource.endsWith("jobs") && (revision === undefined || versions),
+  );
+  const sum = (count: "ready" | "desired") => lasting.reduce((total, each) => total + each[count], 0);
+  return lasting.length === 0 ? undefined : { ready: sum("ready"), desired: sum("desired") };
+}
+
 function formatRows({ io, namespace }: ObjectSession, rows: readonly Row[], { output, headers }: GetFlags): string {
   if (rows.length === 0) return "";
   const isWide = output === "wide";
   const hasVersions = isWide || rows.some(({ project, workloads }) => project?.versions || !workloads.every(isUniform));
   const cells = rows.map((row) => {
     const counted = listCounted<Counted>(row);
-    const lasting = counted.filter(
-      ({ resource, revision, versions }) => !resource.endsWith("jobs") && (revision === undefined || versions),
-    );
+    const count = countReady(row);
     const versions = [describeVersions(counted, io.nowMs()), describeChanged(row.project?.revision)];
-    const sum = (count: "ready" | "desired") => lasting.reduce((total, each) => total + each[count], 0);
     return [
       row.namespace,
       row.name,
       row.type.replace(/s$/, ""),
-      lasting.length === 0 ? "-" : `${sum("ready")}/${sum("desired")}`,
+      count === undefined ? "-" : `${count.ready}/${count.desired}`,
       verdictText(row.verdict, io.nowMs()),
       (isWide ? row.addresses : row.addresses.slice(0, 1)).join(","),
       ...(hasVersions ? [versions.filter(Boolean).join("; ")] : []),

@@ -1,4 +1,4 @@
-/** `bramble get`: prints objects as tables, JSON or YAML, and can watch for changes. */
+/** `bramble get`: prints objects as tables, CSV, JSON or YAML, and can watch for changes. */
 
 import { ApiError } from "#api/api-error.ts";
 import type { ApiRequest } from "#api/exchange.ts";
@@ -8,15 +8,15 @@ import { successBody } from "#client/reply.ts";
 import { UsageError } from "#lib/errors.ts";
 import { podNameOf } from "../local/local-session.ts";
 import { formatObjectName, type ObjectSession, tableAccept } from "./object-session.ts";
-import { formatObjects, type OutputForm } from "./output-form.ts";
+import { formatObjects } from "./output-form.ts";
 import { parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
-import { parseTable, type ShownTable, type TableView, tableText } from "./table-text.ts";
+import { listTableFacts, parseTable, type ShownTable, type TableView, tableText } from "./table-text.ts";
 import { parseTargets, type Target } from "./targets.ts";
 import { watchUntilInterrupted } from "./watch-until-interrupted.ts";
 
 export interface GetFlags {
-  readonly output?: OutputForm;
+  readonly output?: string;
   readonly selector?: string;
   readonly fieldSelector?: string;
   readonly showLabels: boolean;
@@ -34,7 +34,8 @@ export async function getObjects(session: ObjectSession, words: readonly string[
     throw new UsageError(`${named[0]?.kind.plural} cannot be listed: see \`bramble api-resources --verbs list\``);
   const { output } = flags;
   // `get nodes` stays as in kubectl. A watch would not see measurements change.
-  const hasMeasurements = output === "wide" && !flags.watch && /^boards?(\/|$)/i.test(words[0] ?? "");
+  const hasMeasurements =
+    (output === "wide" || session.io.wantsData()) && !flags.watch && /^boards?(\/|$)/i.test(words[0] ?? "");
   if (output !== "json" && output !== "yaml") return printTables(session, targets, flags, hasMeasurements);
   if (flags.watch) {
     await Promise.all(targets.map((target) => watchDocuments(session, target, output, flags)));
@@ -66,15 +67,17 @@ async function printTables(
     ([kind, alike]) => ({ kind, table: concatTables(alike.map(({ table }) => table)) }),
   );
   const several = tables.length > 1;
+  for (const each of hasMeasurements ? tables.filter(({ kind }) => kind.kind === "Node") : [])
+    each.table = await (await import("../board-measurements.ts")).addMeasurements(session, each.table);
   const shown = tables.filter(({ table }) => table.rows.length > 0);
-  for (const [place, { kind, table }] of shown.entries()) {
-    if (place > 0 && flags.output !== "name") session.io.out("\n");
-    const whole =
-      hasMeasurements && kind.kind === "Node"
-        ? await (await import("../board-measurements.ts")).addMeasurements(session, table)
-        : table;
-    session.io.out(rowsText(session, kind, whole, flags, several));
-  }
+  await session.io.show({
+    text: shown
+      .map(({ kind, table }) => rowsText(session, kind, table, flags, several))
+      .join(flags.output === "name" ? "" : "\n"),
+    items: listTableFacts(tables, several),
+    isOneLine: flags.watch,
+    omitsHeading: !flags.headers,
+  });
   for (const { message } of refusals.slice(1)) session.io.err(`bramble: ${message}\n`);
   if (refusals.length > 0) throw refusals[0];
   if (flags.watch) {
@@ -122,13 +125,17 @@ async function fetchTable(session: ObjectSession, target: Target, flags: GetFlag
   let next: string | undefined = "";
   while (next !== undefined) {
     const query = target.name === undefined ? { ...selectorQuery(flags), ...pageQuery(next) } : {};
-    const reply = await session.reply({ method: "GET", path, query, accept: tableAccept });
+    const reply = await session.reply(asTable(session, { method: "GET", path, query }));
     if (reply.status === 404 && flags.ignoreNotFound && target.name !== undefined) return parseTable({ rows: [] });
     const table = parseTable(successBody(reply));
     whole = whole === undefined ? table : { ...table, rows: [...whole.rows, ...table.rows] };
     next = table.metadata.continue || undefined;
   }
   return whole ?? parseTable({ rows: [] });
+}
+
+function asTable({ io }: ObjectSession, request: ApiRequest): ApiRequest {
+  return { ...request, query: { ...request.query, ...(io.wantsData() && { cells: "values" }) }, accept: tableAccept };
 }
 
 /** Concatenates tables that have the same columns. An empty table may have no column definitions. */
@@ -153,13 +160,18 @@ async function watchRows(
   const resourceVersion = isNamed ? "0" : (table.metadata.resourceVersion ?? "0");
   const versionOf = ({ rows }: ShownTable) => rows[0]?.metadata.resourceVersion;
   let { columnDefinitions } = table;
-  const request = { ...watchRequest(session, target, flags, resourceVersion), accept: tableAccept };
+  const request = asTable(session, watchRequest(session, target, flags, resourceVersion));
   for await (const { object } of watchUntilInterrupted(session, request)) {
     const change = parseTable(object);
     if (isNamed && versionOf(change) === versionOf(table)) continue;
     if (columnDefinitions.length === 0) columnDefinitions = change.columnDefinitions;
     const row = { ...change, columnDefinitions };
-    session.io.out(rowsText(session, target.kind, row, { ...flags, headers: false }, several));
+    await session.io.show({
+      text: rowsText(session, target.kind, row, { ...flags, headers: false }, several),
+      items: listTableFacts([{ kind: target.kind, table: row }], several),
+      isOneLine: true,
+      omitsHeading: !flags.headers,
+    });
   }
 }
 

@@ -1,10 +1,11 @@
 /** Options that several commands for objects have. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "../cli-actions.ts";
+import { createOutputOption } from "../output.ts";
 import { addConnectionOptions } from "../shared-options.ts";
 import { ObjectSession } from "./object-session.ts";
 import { parseWholeNumber } from "./object-values.ts";
-import { parseOutputForm } from "./output-form.ts";
+import { outputForms } from "./output-form.ts";
 
 export interface PlaceFlags extends AdministratorFiles {
   readonly namespace?: string;
@@ -30,8 +31,9 @@ export function namespacedCommand(command: Command, allNamespaces = false): Comm
   return allNamespaces ? command.option("-A, --all-namespaces", "in every namespace") : command;
 }
 
-export const outputOption = () =>
-  new Option("-o, --output <form>", "wide, name, json or yaml").argParser(parseOutputForm);
+export const outputOption = () => createOutputOption(outputForms);
+export const listOutputOption = (...tables: readonly string[]) =>
+  createOutputOption([...outputForms, "csv"], ...tables);
 export const selectorOption = () =>
   new Option("-l, --selector <labels>", "objects with these labels, as in app=web,tier!=test");
 export const dryRunOption = () =>

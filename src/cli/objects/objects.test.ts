@@ -524,7 +524,7 @@ spec:
 
   it("gives up when the voter stays away", async () => {
     const result = await followWhileVoterIsAway(Number.POSITIVE_INFINITY);
-    expect(result).toMatchObject({ code: 1, err: expect.stringMatching(/\nbramble: b1 does not answer\n$/) });
+    expect(result).toMatchObject({ code: 2, err: expect.stringMatching(/\nbramble: b1 does not answer\n$/) });
   });
 });
 

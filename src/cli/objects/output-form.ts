@@ -1,30 +1,23 @@
 /** The output formats for objects: a table, names, JSON or YAML. */
 import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
-import { UsageError } from "#lib/errors.ts";
 import type { CliContext } from "../cli-actions.ts";
 import type { PlainObject } from "./plain-object.ts";
 
-const outputForms = ["wide", "name", "json", "yaml"] as const;
+export const outputForms = ["wide", "name", "json", "yaml"] as const;
 export type OutputForm = (typeof outputForms)[number];
 
-export function parseOutputForm(text: string): OutputForm {
-  const form = outputForms.find((known) => known === text);
-  if (form !== undefined) return form;
-  throw new UsageError(`--output ${JSON.stringify(text)} is unknown: use one of ${outputForms.join(", ")}`);
-}
-
-/** Formats one object, or several as a `List`, so that `apply -f -` can read the text again. */
-export function formatObjects(objects: readonly PlainObject[], form: "json" | "yaml", single: boolean): string {
+/** Returns one object, or several as a `List`, which `apply -f -` can read. `managedFields` are long and rarely needed. */
+export function toObjectDocument(objects: readonly PlainObject[], single: boolean): object {
   const [first] = objects;
   const whole =
     single && first !== undefined ? first : { apiVersion: "v1", items: objects, kind: "List", metadata: {} };
-  const shown = withoutManagedFields(whole);
-  return form === "json" ? `${JSON.stringify(shown, undefined, 4)}\n` : yamlText(shown);
+  return JSON.parse(JSON.stringify(whole, (key, part: unknown) => (key === "managedFields" ? undefined : part)));
 }
 
-/** Removes `managedFields`, which are long and rarely needed. */
-function withoutManagedFields(value: unknown): unknown {
-  return JSON.parse(JSON.stringify(value, (key, part: unknown) => (key === "managedFields" ? undefined : part)));
+/** Formats objects exactly as kubectl does. */
+export function formatObjects(objects: readonly PlainObject[], form: "json" | "yaml", single: boolean): string {
+  const shown = toObjectDocument(objects, single);
+  return form === "json" ? `${JSON.stringify(shown, undefined, 4)}\n` : yamlText(shown);
 }
 
 /** Prints the result of a change: the object if `-o` asks for it, or else a line such as `secret/db created`. */

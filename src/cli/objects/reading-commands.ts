@@ -1,15 +1,16 @@
 /** Registers the commands that show objects. */
 
 import { type Command, Option } from "commander";
+import { listFacts } from "../answer.ts";
 import type { FallBack } from "../local/without-fleet.ts";
-import { textTable } from "../output.ts";
+import { createOutputOption, formatOption, textTable } from "../output.ts";
 import { addConnectionOptions } from "../shared-options.ts";
 import { parseApplications } from "./application-words.ts";
 import type { describeObjects } from "./describe-command.ts";
 import type { showEvents } from "./events-command.ts";
 import { type GetFlags, getObjects, localPodNames } from "./get-command.ts";
 import type { KindCommands } from "./kind-commands.ts";
-import { type Flags, namespacedCommand, type Open, outputOption, selectorOption } from "./object-options.ts";
+import { type Flags, listOutputOption, namespacedCommand, type Open, selectorOption } from "./object-options.ts";
 import { optionalDuration } from "./object-values.ts";
 import { kindWords } from "./targets.ts";
 import type { topPods } from "./top-command.ts";
@@ -26,7 +27,7 @@ export function addReadingCommands(
       "<objects...>",
       "a kind, a kind and names, or KIND/NAME; `apps` lists applications, `runs NAME` a BoardJob's results",
     )
-    .addOption(outputOption())
+    .addOption(listOutputOption())
     .addOption(selectorOption())
     .option("--field-selector <fields>", "objects with these fields, as in spec.nodeName=b1")
     .option("--show-labels", "show the labels", false)
@@ -46,7 +47,7 @@ export function addReadingCommands(
       } catch (error) {
         const pods = localPodNames(words, flags);
         if (pods === undefined) throw error;
-        (await fallBack(error, flags)).list(pods, flags);
+        await (await fallBack(error, flags)).list(pods, flags);
       }
     });
   namespacedCommand(program.command("describe").description("show objects in detail, with their events"), true)
@@ -62,11 +63,12 @@ export function addReadingCommands(
       new Option("--types <types>", "events of these types, as in Warning").argParser((text) => text.split(",")),
     )
     .option("-w, --watch", "keep showing new events", false)
+    .addOption(formatOption())
     .action(async (flags: Flags & Parameters<typeof showEvents>[1]) =>
       (await import("./events-command.ts")).showEvents(await open(flags), flags),
     );
   addConnectionOptions(program.command("api-resources").description("show the kinds that the fleet serves"))
-    .addOption(new Option("-o, --output <form>", "name").choices(["name"]))
+    .addOption(createOutputOption(["name", "json", "csv"]))
     .addOption(
       new Option("--verbs <verbs>", "only kinds that allow these, as in list,delete")
         .default([], "all kinds")
@@ -79,14 +81,16 @@ export function addReadingCommands(
         for (const { plural, group } of shown) io.out(`${plural}${group === "" ? "" : `.${group}`}\n`);
         return;
       }
-      const rows = shown.map(({ plural, shortNames, group, version, namespaced, kind }) => [
-        plural,
-        shortNames.join(","),
-        `${group === "" ? "" : `${group}/`}${version}`,
-        String(namespaced),
-        kind,
-      ]);
-      io.out(textTable([["NAME", "SHORTNAMES", "APIVERSION", "NAMESPACED", "KIND"], ...rows]));
+      const items = listFacts(
+        shown,
+        { name: ({ plural }) => plural },
+        "shortNames",
+        { apiVersion: ({ group, version }) => (group === "" ? version : `${group}/${version}`) },
+        "namespaced",
+        "kind",
+      );
+      const rows = items.rows.map((row) => Object.values(row).map(String));
+      await io.show({ text: textTable([items.columns.map((name) => name.toUpperCase()), ...rows]), items });
     });
   addConnectionOptions(program.command("explain").description("show the fields of a kind"))
     .argument("<field>", "a kind, or the path of a field, as in deployment.spec.strategy")
@@ -111,6 +115,7 @@ export function addReadingCommands(
     top.command("node").aliases(["nodes", "board", "boards"]).description("show the CPU and memory use of boards"),
   )
     .argument("[name]")
+    .addOption(formatOption())
     .action(async (name: string | undefined, flags: Flags) =>
       (await import("./top-command.ts")).topNodes(await open(flags), name),
     );
@@ -118,6 +123,7 @@ export function addReadingCommands(
     .argument("[name]", "a pod, or app/NAME")
     .addOption(selectorOption())
     .option("--containers", "show each container separately", false)
+    .addOption(formatOption())
     .action(async (name: string | undefined, flags: Flags & Parameters<typeof topPods>[1]) =>
       (await import("./top-command.ts")).topPods(await open(flags), { ...flags, ...(name !== undefined && { name }) }),
     );

@@ -1,6 +1,9 @@
-/** Tables of the API as text. */
+/** Tables of the API as text, and as facts. */
+
 import { JsonFields } from "#lib/json-fields.ts";
+import type { Fact, FactTable } from "../answer.ts";
 import { textTable } from "../output.ts";
+import type { ServedKind } from "./served-kinds.ts";
 
 export interface ShownTable {
   readonly metadata: { readonly resourceVersion: string | undefined; readonly continue: string | undefined };
@@ -66,13 +69,50 @@ export function tableText({ columnDefinitions, rows }: ShownTable, view: TableVi
   const lines = rows.map(({ cells, metadata }) => [
     ...(view.showNamespace ? [metadata.namespace ?? ""] : []),
     ...shown.map((place) => `${place === 0 ? view.namePrefix : ""}${String(cells[place] ?? "<none>")}`),
-    ...(view.showLabels ? [labelsText(metadata.labels)] : []),
+    ...(view.showLabels ? [listLabels(metadata.labels).join(",") || "<none>"] : []),
   ]);
   if (!view.headers && lines.length === 0) return "";
   return textTable(view.headers ? [header, ...lines] : lines);
 }
 
-function labelsText(labels: Readonly<Record<string, string>>): string {
-  const pairs = Object.entries(labels).map(([key, value]) => (value === "" ? key : `${key}=${value}`));
-  return pairs.length === 0 ? "<none>" : pairs.join(",");
+/** Makes one table with all columns of these tables. */
+export function listTableFacts(
+  tables: readonly { readonly kind: ServedKind; readonly table: ShownTable }[],
+  showsKind: boolean,
+): FactTable {
+  const namesOf = ({ columnDefinitions }: ShownTable) => columnDefinitions.map(({ name }) => toCamelCase(name));
+  const columns = new Set([
+    ...(showsKind ? ["kind"] : []),
+    ...(tables.some(({ kind }) => kind.namespaced) ? ["namespace"] : []),
+    ...tables.flatMap(({ table }) => namesOf(table)),
+    "labels",
+  ]);
+  const rows = tables.flatMap(({ kind, table }) => {
+    const names = namesOf(table);
+    return table.rows.map(({ cells, metadata }) => ({
+      kind: showsKind ? kind.kind : undefined,
+      namespace: metadata.namespace,
+      ...Object.fromEntries(names.map((name, place) => [name, toFact(cells[place])])),
+      labels: listLabels(metadata.labels),
+    }));
+  });
+  return { columns: [...columns], rows };
+}
+
+/** `Up-to-date` becomes `upToDate`, and `Port(s)` becomes `ports`. */
+function toCamelCase(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replace("(s)", "s")
+    .replace(/[ _-]+(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+/** Leaves out the words with which Kubernetes fills an empty cell. */
+function toFact(cell: unknown): Fact {
+  if (typeof cell === "number" || typeof cell === "boolean") return cell;
+  return typeof cell === "string" && !/^<(none|unknown|unset)>$/.test(cell) ? cell : undefined;
+}
+
+export function listLabels(labels: Readonly<Record<string, string>>): readonly string[] {
+  return Object.entries(labels).map(([key, value]) => (value === "" ? key : `${key}=${value}`));
 }

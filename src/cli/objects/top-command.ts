@@ -1,9 +1,17 @@
 /** `bramble top`: the current CPU and memory use of boards and pods, and the boards' disks and temperatures. */
+
 import { z } from "zod";
 import { quantityMilliValue, quantityValue } from "#api/meta/quantity.ts";
 import { parsePlainList } from "#api/requests/plain-objects.ts";
 import { UsageError } from "#lib/errors.ts";
-import { formatTemperature, formatUsedShare, readBoardList } from "../board-measurements.ts";
+import { listFacts } from "../answer.ts";
+import {
+  formatTemperature,
+  formatUsedShare,
+  measurementFacts,
+  readBoardList,
+  toPercent,
+} from "../board-measurements.ts";
 import { textTable } from "../output.ts";
 import { findApplicationWord, isPartOf } from "./named-application.ts";
 import type { PlaceFlags } from "./object-options.ts";
@@ -25,25 +33,34 @@ export async function topNodes(session: ObjectSession, name: string | undefined)
     fetchItems(session, "/api/v1/nodes"),
     readBoardList(session),
   ]);
-  const rows = used
+  const boards = used
     .filter(({ metadata }) => name === undefined || metadata.name === name)
     .map((item) => {
-      const { usage } = nodeMetricsSchema.parse(item);
+      const use = sumUsage([nodeMetricsSchema.parse(item).usage]);
       const node = nodes.find(({ metadata }) => metadata.name === item.metadata.name);
-      const { allocatable } = nodeSchema.parse(node ?? { status: {} }).status;
-      const { metrics } = measured?.find((board) => board.node === item.metadata.name) ?? {};
-      return [
-        item.metadata.name ?? "",
-        formatCores(usage.cpu),
-        formatPercentage(usage.cpu, allocatable?.cpu),
-        formatMebibytes(usage.memory),
-        formatPercentage(usage.memory, allocatable?.memory),
-        ...(measured === undefined ? [] : [formatUsedShare(metrics?.disk) ?? "-", formatTemperature(metrics) ?? "-"]),
-      ];
+      const { cpu = "0", memory = "0" } = nodeSchema.parse(node ?? { status: {} }).status.allocatable ?? {};
+      return {
+        name: item.metadata.name ?? "",
+        ...use,
+        cpuPercent: toPercent(use.cpuMillicores, quantityMilliValue(cpu)),
+        memoryPercent: toPercent(use.memoryBytes, quantityValue(memory)),
+        metrics: measured?.find((board) => board.node === item.metadata.name)?.metrics,
+      };
     });
-  if (rows.length === 0) throw new UsageError(noMetricsMessage(name === undefined ? "boards" : `board ${name}`));
+  if (boards.length === 0) throw new UsageError(noMetricsMessage(name === undefined ? "boards" : `board ${name}`));
+  const rows = boards.map(({ metrics, ...board }) => [
+    board.name,
+    `${board.cpuMillicores}m`,
+    formatPercent(board.cpuPercent),
+    formatMebibytes(board.memoryBytes),
+    formatPercent(board.memoryPercent),
+    ...(measured === undefined ? [] : [formatUsedShare(metrics?.disk) ?? "-", formatTemperature(metrics) ?? "-"]),
+  ]);
   const measuredHeads = measured === undefined ? [] : ["DISK%", "TEMP"];
-  session.io.out(textTable([["NAME", "CPU(cores)", "CPU%", "MEMORY(bytes)", "MEMORY%", ...measuredHeads], ...rows]));
+  await session.io.show({
+    text: textTable([["NAME", "CPU(cores)", "CPU%", "MEMORY(bytes)", "MEMORY%", ...measuredHeads], ...rows]),
+    items: listFacts(boards, "name", "cpuMillicores", "cpuPercent", "memoryBytes", "memoryPercent", measurementFacts),
+  });
 }
 
 export interface TopPodsFlags extends PlaceFlags {
@@ -66,17 +83,29 @@ export async function topPods(opened: ObjectSession, flags: TopPodsFlags): Promi
   const withNamespace = session.namespace === undefined;
   const rows = pods.flatMap((item) => {
     const { containers: used } = podMetricsSchema.parse(item);
-    const pod = [...(withNamespace ? [item.metadata.namespace ?? ""] : []), item.metadata.name ?? ""];
-    if (containers)
-      return used.map(({ name: of, usage }) => [...pod, of, formatCores(usage.cpu), formatMebibytes(usage.memory)]);
-    const milliCores = used.reduce((sum, { usage }) => sum + quantityMilliValue(usage.cpu), 0);
-    const bytes = used.reduce((sum, { usage }) => sum + quantityValue(usage.memory), 0);
-    return [[...pod, `${milliCores}m`, `${Math.round(bytes / bytesPerMebibyte)}Mi`]];
+    const { namespace = "", name: pod = "" } = item.metadata;
+    const parts = containers ? used.map((each) => [each]) : [used];
+    return parts.map((part) => ({
+      namespace,
+      pod,
+      container: part[0]?.name ?? "",
+      ...sumUsage(part.map(({ usage }) => usage)),
+    }));
   });
   if (rows.length === 0)
     throw new UsageError(noMetricsMessage(name === undefined ? "pods" : (application?.name ?? `pod ${name}`)));
   const header = [...(withNamespace ? ["NAMESPACE"] : []), "POD", ...(containers ? ["NAME"] : [])];
-  session.io.out(textTable([[...header, "CPU(cores)", "MEMORY(bytes)"], ...rows]));
+  const cells = rows.map((row) => [
+    ...(withNamespace ? [row.namespace] : []),
+    row.pod,
+    ...(containers ? [row.container] : []),
+    `${row.cpuMillicores}m`,
+    formatMebibytes(row.memoryBytes),
+  ]);
+  await session.io.show({
+    text: textTable([[...header, "CPU(cores)", "MEMORY(bytes)"], ...cells]),
+    items: listFacts(rows, "namespace", "pod", containers ? "container" : {}, "cpuMillicores", "memoryBytes"),
+  });
 }
 
 async function fetchItems(session: ObjectSession, path: string, query: Record<string, string> = {}) {
@@ -87,10 +116,12 @@ function noMetricsMessage(what: string): string {
   return `there are no metrics of ${what} yet: check with \`bramble get boards\` and \`bramble get pods\` that they run`;
 }
 
-const formatCores = (cpu: string) => `${quantityMilliValue(cpu)}m`;
-const formatMebibytes = (memory: string) => `${Math.round(quantityValue(memory) / bytesPerMebibyte)}Mi`;
-
-function formatPercentage(used: string, of = "0"): string {
-  const whole = quantityMilliValue(of);
-  return whole === 0 ? "<unknown>" : `${Math.round((quantityMilliValue(used) / whole) * 100)}%`;
+function sumUsage(usages: readonly z.infer<typeof usageSchema>[]) {
+  return {
+    cpuMillicores: usages.reduce((sum, { cpu }) => sum + quantityMilliValue(cpu), 0),
+    memoryBytes: usages.reduce((sum, { memory }) => sum + quantityValue(memory), 0),
+  };
 }
+
+const formatMebibytes = (bytes: number) => `${Math.round(bytes / bytesPerMebibyte)}Mi`;
+const formatPercent = (percent: number | undefined) => (percent === undefined ? "<unknown>" : `${percent}%`);

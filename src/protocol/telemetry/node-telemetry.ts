@@ -143,3 +143,12 @@ export const uplinkUseSchema = z.object({
   problem: z.string().max(1_024).optional().meta({ description: "Why only images are counted." }),
 });
 export type UplinkUse = z.infer<typeof uplinkUseSchema>;
+
+/** What a board stores, and answers when it is asked. Its regular measurements leave out the other months. */
+export const uplinkRecordSchema = uplinkUseSchema.extend({
+  otherMonths: z
+    .array(uplinkUseSchema.omit({ problem: true }))
+    .max(12)
+    .optional(),
+});
+export type UplinkRecord = z.infer<typeof uplinkRecordSchema>;

@@ -72,6 +72,7 @@ const deploymentColumns: readonly Column<Deployment>[] = [
     name: "Ready",
     description: "Ready pods of the desired number.",
     cell: ({ spec, status }) => `${status.readyReplicas ?? 0}/${spec.replicas}`,
+    values: { Ready: ({ status }) => status.readyReplicas ?? 0, Desired: ({ spec }) => spec.replicas },
   },
   {
     name: "Up-to-date",

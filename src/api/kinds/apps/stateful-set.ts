@@ -65,6 +65,7 @@ export const statefulSetResource: Resource<StatefulSet> = defineResource<Statefu
       name: "Ready",
       description: "Ready pods of the desired number.",
       cell: ({ spec, status }) => `${status.readyReplicas ?? 0}/${spec.replicas}`,
+      values: { Ready: ({ status }) => status.readyReplicas ?? 0, Desired: ({ spec }) => spec.replicas },
     },
     ageColumn,
     containersColumn(({ spec }) => spec.template),

@@ -107,6 +107,7 @@ const cronJobColumns: readonly Column<CronJob>[] = [
     description: "The time since the last Job was made.",
     cell: ({ status }, nowMs) =>
       status.lastScheduleTime === undefined ? "<none>" : formatAge(status.lastScheduleTime, nowMs),
+    values: { "Last Schedule": ({ status }) => status.lastScheduleTime },
   },
   ageColumn,
   containersColumn(({ spec }) => spec.jobTemplate.spec.template),

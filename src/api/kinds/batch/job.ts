@@ -79,8 +79,18 @@ export type Job = z.infer<typeof jobSchema>;
 const jobColumns: readonly Column<Job>[] = [
   nameColumn,
   { name: "Status", description: "Whether the Job runs, waits or has ended.", cell: formatJobStatus },
-  { name: "Completions", description: "Succeeded pods, out of the required number.", cell: completionsText },
-  { name: "Duration", description: "How long the Job has taken.", cell: durationText },
+  {
+    name: "Completions",
+    description: "Succeeded pods, out of the required number.",
+    cell: completionsText,
+    values: { Succeeded: ({ status }) => status.succeeded ?? 0, Completions: ({ spec }) => spec.completions },
+  },
+  {
+    name: "Duration",
+    description: "How long the Job has taken.",
+    cell: durationText,
+    values: { Started: ({ status }) => status.startTime, Completed: ({ status }) => status.completionTime },
+  },
   ageColumn,
   containersColumn(({ spec }) => spec.template),
   imagesColumn(({ spec }) => spec.template),

@@ -11,7 +11,7 @@ import { isConditionTrue } from "#api/meta/condition.ts";
 import { metricsContentType } from "#lib/metrics.ts";
 import { boardHardwareSchema } from "#protocol/board-hardware.ts";
 import type { BoardStreams, StreamRequest } from "#protocol/board-stream.ts";
-import { uplinkUseSchema } from "#protocol/telemetry/node-telemetry.ts";
+import { uplinkRecordSchema } from "#protocol/telemetry/node-telemetry.ts";
 import { apiReply, type HttpReply, textReply } from "../../http/send-reply.ts";
 import { statusError } from "../board-refusal.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
@@ -38,7 +38,7 @@ const kubeletPaths = ["/healthz", "/metrics", "/metrics/cadvisor", "/metrics/res
 const ownQueries: ReadonlyMap<string, BoardQuery> = new Map([
   // A long timeout, because the board starts about a dozen processes to examine its hardware.
   ["/hardware", { request: { type: "hardware" }, answer: boardHardwareSchema, answerMsMax: 30_000 }],
-  ["/uplink", { request: { type: "uplink" }, answer: uplinkUseSchema, answerMsMax: 5_000 }],
+  ["/uplink", { request: { type: "uplink" }, answer: uplinkRecordSchema, answerMsMax: 5_000 }],
 ]);
 
 /** Serves a Node's proxy path. Throws `ApiError`: 404 if there is no such Node, 501 for an unsupported path. */

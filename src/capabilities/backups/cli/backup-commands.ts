@@ -8,22 +8,21 @@ import { namespacedCommand, type PlaceFlags } from "#cli/objects/object-options.
 import { ObjectSession } from "#cli/objects/object-session.ts";
 import { withNamespaceFallback } from "#cli/objects/with-share.ts";
 import { nameParser } from "#cli/option-values.ts";
-import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { formatOption } from "#cli/output.ts";
 import { addBoardOptions, addConnectionOptions } from "#cli/shared-options.ts";
 import { UsageError } from "#lib/errors.ts";
 import type { ListedBackups } from "../contract/backup-catalogue.ts";
 import { selectOfBoard } from "../contract/board-summary.ts";
 import { parseRepository } from "../contract/repository-address.ts";
 import type { BackupActions, RepositoryOptions } from "./backup-actions.ts";
-import { formatBackupTable } from "./backup-texts.ts";
+import { describeBackups } from "./backup-texts.ts";
 import { type ApplicationFlags, restoreApplication } from "./restore-application.ts";
 import type { FleetFlags } from "./restore-fleet.ts";
 import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
 import { backUpNow, listScheduleBackups, releaseBackup, warnOfUnreadableSnapshots } from "./schedule-requests.ts";
 
 type ScheduleFlags = PlaceFlags & { readonly schedule?: string };
-type ListFlags = ScheduleFlags &
-  Partial<RepositoryOptions> & { readonly output: OutputFormat; readonly board?: string };
+type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly board?: string };
 
 export function addBackupCommands(
   program: Command,
@@ -60,9 +59,7 @@ export function addBackupCommands(
             .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))
             .then((list) => ({ backups: warnOfUnreadableSnapshots(io, list) })));
       const backups = board === undefined ? all : selectOfBoard(all, board);
-      io.out(
-        flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : formatBackupTable(backups, authority),
-      );
+      await io.show(describeBackups(backups, authority));
     });
 
   addConnectionOptions(

@@ -2,6 +2,7 @@
 
 import { formatTime } from "#api/meta/time.ts";
 import { holdAnnotation } from "#api/volume-names.ts";
+import { type Answer, listFacts, toIsoTime } from "#cli/answer.ts";
 import { textTable } from "#cli/output.ts";
 import { rekeyedBoardsNotice, restoredKeysNotice } from "#cli/snapshot-commands.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
@@ -16,7 +17,23 @@ import type { CompletedFleetRestore, FleetFromBackup, FleetReplacement, FolderOu
 const claimsNamedMax = 4;
 
 /** `own` is the authority of the fleet that has been asked, if any. Fleets are marked, because they may share a name. */
-export function formatBackupTable(backups: readonly Backup[], own?: string): string {
+export function describeBackups(backups: readonly Backup[], own?: string): Answer {
+  const dated = backups.map((each) => ({
+    ...each,
+    time: toIsoTime(each.timeMs),
+    stateTime: toIsoTime(each.stateTimeMs),
+  }));
+  return {
+    text: formatBackupTable(backups, own),
+    items: listFacts(dated, "id", "time", "stateTime", "fleet", "authority", "schedule", {
+      bytes: ({ claims }) => claims.reduce((sum, { bytes }) => sum + bytes, 0),
+      claims: ({ claims }) => claims.map(({ claim }) => claim),
+    }),
+    json: dated,
+  };
+}
+
+function formatBackupTable(backups: readonly Backup[], own?: string): string {
   if (backups.length === 0) return "There are no backups yet.\n";
   const hasSeveralFleets = backups.some(({ authority }) => authority !== (own ?? backups[0]?.authority));
   const markOf = (authority: string) => {

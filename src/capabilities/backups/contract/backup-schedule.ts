@@ -249,6 +249,7 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
       description: "The time since the last backup.",
       cell: ({ status }, nowMs) =>
         status.lastBackupTime === undefined ? "<none>" : formatAge(status.lastBackupTime, nowMs),
+      values: { "Last Backup": ({ status }) => status.lastBackupTime },
     },
     {
       name: "State",

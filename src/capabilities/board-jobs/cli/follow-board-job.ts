@@ -1,14 +1,15 @@
 /** `bramble rollout status boardjob/NAME`: waits until every reachable board has run the job, or has its schedule. */
+
+import { RolloutError } from "#cli/objects/exit-code.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
-import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { type BoardJob, boardJobResource, summarizeBoards } from "../contract/board-job.ts";
 import { type BoardState, listBoardsIn } from "../contract/board-job-status.ts";
 import { readRunTable } from "./read-run-table.ts";
 
-/** Returns a function that prints new progress, and returns whether the wait is over. It throws `UsageError` for a failure. */
+/** Returns a function that prints new progress, and returns whether the wait is over. It throws `RolloutError` for a failure. */
 export function followBoardJob(session: ObjectSession): (object: PlainObject) => Promise<boolean> {
   let shownLine: string | undefined;
   return async (object) => {
@@ -16,7 +17,7 @@ export function followBoardJob(session: ObjectSession): (object: PlainObject) =>
     const { metadata, spec, status } = job;
     if (status.observedGeneration !== metadata.generation) return false;
     const message = status.message === undefined ? "" : `: ${toOneLine(status.message)}`;
-    if (status.phase === "Refused") throw new UsageError(`boardjob "${metadata.name}" cannot run${message}`);
+    if (status.phase === "Refused") throw new RolloutError(`boardjob "${metadata.name}" cannot run${message}`);
     const counts = summarizeBoards(status);
     const line = `${status.phase}${counts && ` (${counts})`}${message}\n`;
     if (line !== shownLine) session.io.out(line);
@@ -42,8 +43,8 @@ export function followBoardJob(session: ObjectSession): (object: PlainObject) =>
   };
 }
 
-function explainFailure({ metadata: { namespace, name } }: BoardJob, boards: readonly string[]): UsageError {
-  return new UsageError(
+function explainFailure({ metadata: { namespace, name } }: BoardJob, boards: readonly string[]): RolloutError {
+  return new RolloutError(
     `boardjob "${name}" has not succeeded on ${formatBoardNames(boards)}: see \`bramble get runs -n ${namespace} ${name}\``,
   );
 }

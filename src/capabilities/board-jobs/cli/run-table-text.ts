@@ -1,10 +1,12 @@
-/** The table of a BoardJob's runs as text. */
+/** The table of a BoardJob's runs. */
+
 import { shortDuration } from "#api/printing.ts";
+import { type FactTable, listFacts, toIsoTime } from "#cli/answer.ts";
 import { textTable } from "#cli/output.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { Run } from "../contract/run.ts";
-import type { RunRow } from "../contract/run-table.ts";
+import type { RunRow, RunTable } from "../contract/run-table.ts";
 import {
   formatOutcome,
   formatRunTime,
@@ -46,6 +48,27 @@ export function formatRunTable(rows: readonly RunRow[], view: RunTableView): str
   const isCut = isGrouped || rows.some((row) => chooseRuns(row, runsMax).length < (row.report?.runs.length ?? 0));
   const notes = [...formatNotes(sorted, view), ...(isCut ? [`All boards and runs: ${view.wideCommand}`] : [])];
   return `${textTable([headers, ...lines])}${notes.length === 0 ? "" : `\n${notes.join("\n")}\n`}`;
+}
+
+/** Has a row for each run, and one for each board without a run. */
+export function listRunFacts(tables: readonly RunTable[]): FactTable {
+  const rows = tables.flatMap(({ namespace, name: job, boards }) =>
+    sortRows(boards).flatMap((row) => {
+      const runs = row.report?.runs.toReversed() ?? [];
+      return (runs.length > 0 ? runs : [undefined]).map((run) => ({ ...row, namespace, job, run }));
+    }),
+  );
+  return listFacts(rows, "namespace", "job", "board", "state", "isOnline", {
+    next: ({ report }) => toIsoTime(report?.nextMs),
+    time: ({ run }) => toIsoTime(run && timeOfRunMs(run)),
+    isDateUnsure: ({ run, report }) => (run ?? report)?.isDateUnsure === true,
+    outcome: ({ run }) => run?.outcome,
+    missed: ({ run }) => run?.missed,
+    durationMs: ({ run }) => run?.durationMs,
+    exitCode: ({ run }) => run?.exitCode,
+    summary: ({ run }) => run && summarizeRun(run, undefined),
+    notes: listRowNotes,
+  });
 }
 
 function formatState({ state, isOnline }: RunRow): string {

@@ -1,8 +1,8 @@
 /** `bramble get runs` and `bramble describe boardjob`: the results of BoardJobs. */
+
 import { ApiError } from "#api/api-error.ts";
 import { apiPath } from "#api/api-path.ts";
 import { parsePlainList } from "#api/requests/plain-objects.ts";
-import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
 import { describeObject } from "#cli/objects/describe-command.ts";
 import type { GetFlags } from "#cli/objects/get-command.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
@@ -12,7 +12,7 @@ import { poll } from "#lib/poll.ts";
 import { boardJobResource, summarizeBoards } from "../contract/board-job.ts";
 import type { RunTable } from "../contract/run-table.ts";
 import { readRunTable } from "./read-run-table.ts";
-import { formatRunTable } from "./run-table-text.ts";
+import { formatRunTable, listRunFacts } from "./run-table-text.ts";
 
 const watchEveryMs = 3_000;
 
@@ -28,12 +28,15 @@ export async function showRuns(session: ObjectSession, words: readonly string[],
     const tables: RunTable[] = [];
     for (const { name = "", namespace } of await listJobs(session, names, flags))
       tables.push(await readRunTable(session, name, { namespace }));
-    const text = formatTables(session, tables, names.length === 1, flags);
-    if (text === printed) return false;
+    const isSingle = names.length === 1;
+    const text = formatTables(session, tables, isSingle, flags);
+    const json = isSingle ? tables[0] : { items: tables };
+    const current = io.wantsData() ? JSON.stringify(json) : text;
+    if (current === printed) return false;
     if (tables.length === 0) io.err("There are no BoardJobs: see `bramble create boardjob --help`\n");
-    // Unlike other documents, these are escaped: JSON leaves some of a log's control characters as they are.
-    io.out(printed === undefined ? text : `${flags.output === "yaml" ? "---" : ""}\n${text}`);
-    printed = text;
+    const view = { isOneLine: flags.watch, omitsHeading: !flags.headers };
+    await io.show({ ...view, text: printed === undefined ? text : `\n${text}`, items: listRunFacts(tables), json });
+    printed = current;
     return !flags.watch;
   });
 }
@@ -50,9 +53,6 @@ async function listJobs(
 }
 
 function formatTables(session: ObjectSession, tables: readonly RunTable[], isSingle: boolean, flags: GetFlags): string {
-  const document = isSingle ? tables[0] : { items: tables };
-  if (flags.output === "json") return `${JSON.stringify(document, undefined, 4)}\n`;
-  if (flags.output === "yaml") return yamlText(document);
   const view = { isWide: flags.output === "wide", hasHeaders: flags.headers };
   return tables
     .map((table) => `${isSingle ? "" : `${table.namespace}/${table.name}:\n`}${formatTable(session, table, view)}`)

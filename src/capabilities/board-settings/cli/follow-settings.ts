@@ -1,8 +1,9 @@
 /** `bramble rollout status boardsettings/NAME`: waits until every reachable board has the settings. */
+
+import { RolloutError } from "#cli/objects/exit-code.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
-import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { anotherTryCommand, listBoardsToRetry } from "../contract/another-try.ts";
 import { type BoardSettings, boardSettingsResource } from "../contract/board-settings.ts";
@@ -14,7 +15,7 @@ import {
 } from "../contract/board-settings-status.ts";
 import { formatGroups } from "./format-groups.ts";
 
-/** Returns a function that prints new progress, and returns whether the wait is over. It throws `UsageError` for a failure. */
+/** Returns a function that prints new progress, and returns whether the wait is over. It throws `RolloutError` for a failure. */
 export function followSettings({ io }: ObjectSession): (object: PlainObject) => Promise<boolean> {
   let shown: string | undefined;
   return async (object) => {
@@ -22,7 +23,7 @@ export function followSettings({ io }: ObjectSession): (object: PlainObject) => 
     const { metadata, status } = settings;
     if (status.observedGeneration !== metadata.generation) return false;
     const subject = `boardsettings "${metadata.name}"`;
-    if (status.phase === "Blocked") throw new UsageError(`${subject} changes no board: ${status.message}`);
+    if (status.phase === "Blocked") throw new RolloutError(`${subject} changes no board: ${status.message}`);
     const progress = formatProgress(status);
     if (progress !== shown) io.out(progress);
     shown = progress;
@@ -30,11 +31,11 @@ export function followSettings({ io }: ObjectSession): (object: PlainObject) => 
     if (!hasEnded(status)) return false;
     const { boards = [] } = status;
     if (boards.length === 0)
-      throw new UsageError(`${subject} selects no board: compare its nodeSelector with \`bramble boards list\``);
+      throw new RolloutError(`${subject} selects no board: compare its nodeSelector with \`bramble boards list\``);
     const troubled = boards.filter(({ state }) => troubledStates.includes(state));
     const prepared = boards.filter(({ state }) => state === "Prepared");
     io.out(formatGroups([...troubled, ...prepared]));
-    if (troubled.length > 0) throw new UsageError(`${subject} ${describeFailure(settings)}`);
+    if (troubled.length > 0) throw new RolloutError(`${subject} ${describeFailure(settings)}`);
     const owed = listBoardsIn(status, "Owed");
     const which = owed.length === 0 ? "every board" : `every reachable board; offline: ${formatBoardNames(owed)}`;
     io.out(`${subject} ${prepared.length === 0 ? "is applied on" : "has reached"} ${which}\n`);

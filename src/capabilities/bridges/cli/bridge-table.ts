@@ -1,10 +1,13 @@
 /** The table of bridges in `bramble mqtt status`, and in `bramble status` on a board. */
+
 import { shortDuration } from "#api/printing.ts";
+import { type FactTable, listFacts } from "#cli/answer.ts";
 import { textTable } from "#cli/output.ts";
 import { byteText } from "#lib/byte-text.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { BridgeOverview } from "#protocol/telemetry/bridge-telemetry.ts";
 import {
+  countDrops,
   describeDrops,
   describeLastError,
   describeProgress,
@@ -49,4 +52,25 @@ export function formatBridgeTable(entries: readonly BridgeOverview[], nowMs?: nu
     ),
   );
   return notes.length === 0 ? table : `${table}\n${notes.join("")}`;
+}
+
+export function listBridgeFacts(entries: readonly BridgeOverview[]): FactTable {
+  return listFacts(
+    entries,
+    "namespace",
+    "name",
+    "node",
+    { state: describeState },
+    "backlogMessages",
+    "backlogBytes",
+    "oldestAgeSeconds",
+    "clearSeconds",
+    {
+      droppedMessages: countDrops,
+      sessionKeptSeconds: ({ session }) => session?.keptSeconds,
+      sessionsLost: ({ session }) => session?.lost,
+    },
+    "time",
+    "lastError",
+  );
 }

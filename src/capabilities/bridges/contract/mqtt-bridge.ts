@@ -14,6 +14,7 @@ import {
   text,
   textList,
 } from "#api/meta/schema.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
 import { typeMeta } from "#api/meta/type-meta.ts";
 import { ageColumn, nameColumn, shortDuration } from "#api/printing.ts";
 import type { Resource } from "#api/resource.ts";
@@ -149,6 +150,14 @@ function sumOverBoards({ status: { boards = [] } }: MqttBridge, count: (board: B
   return String(boards.reduce((sum, board) => sum + count(board), 0));
 }
 
+function findOldestTime({ status: { boards = [] } }: MqttBridge): string | undefined {
+  const timesMs = boards.flatMap(({ time, oldestAgeSeconds }) =>
+    oldestAgeSeconds === undefined ? [] : (parseTime(time) ?? Number.NaN) - oldestAgeSeconds * 1_000,
+  );
+  const oldestMs = Math.min(...timesMs.filter(Number.isFinite));
+  return Number.isFinite(oldestMs) ? formatTime(oldestMs) : undefined;
+}
+
 function formatOldestAge({ status: { boards = [] } }: MqttBridge, nowMs: number): string {
   const agesMs = boards.flatMap(({ time, oldestAgeSeconds }) =>
     oldestAgeSeconds === undefined ? [] : oldestAgeSeconds * 1_000 + measureAgeMs({ time }, nowMs),
@@ -178,7 +187,12 @@ export const mqttBridgeResource: Resource<MqttBridge> = defineResource<MqttBridg
       description: "The unsent messages of all boards, as last reported.",
       cell: (bridge) => sumOverBoards(bridge, ({ backlogMessages }) => backlogMessages),
     },
-    { name: "Oldest", description: "The age of the oldest of them.", cell: formatOldestAge },
+    {
+      name: "Oldest",
+      description: "The age of the oldest of them.",
+      cell: formatOldestAge,
+      values: { Oldest: findOldestTime },
+    },
     {
       name: "Dropped",
       description: "The lost messages of all boards.",

@@ -1,8 +1,9 @@
 /** The commands of bridges, and their steps in `status`, `boards remove`, `reset`, `leave` and `uninstall`. */
+
 import { Option } from "commander";
 import type { CommandSet } from "#cli/command-set.ts";
 import type { BridgeActions } from "../cli/bridge-actions.ts";
-import { formatBridgeTable } from "../cli/bridge-table.ts";
+import { formatBridgeTable, listBridgeFacts } from "../cli/bridge-table.ts";
 import { addMqttCommands } from "../cli/mqtt-commands.ts";
 import { checkBacklogsBeforeRemoval, checkLocalBacklogs } from "../cli/protect-backlogs.ts";
 
@@ -33,7 +34,10 @@ export const bridgeCommands: CommandSet<BridgeActions> = {
       const entries = bridges.flatMap(({ namespace, name, summary }) =>
         summary === undefined ? [] : { ...summary, namespace, name, node: "this one" },
       );
-      return entries.length === 0 ? undefined : formatBridgeTable(entries);
+      return {
+        text: entries.length === 0 ? "" : formatBridgeTable(entries),
+        tables: { bridges: listBridgeFacts(entries) },
+      };
     },
   }),
 };

@@ -4,10 +4,11 @@ import type { Command } from "commander";
 import { nodeResource } from "#api/kinds/node.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { parseOrRefuse } from "#api/parse-object.ts";
+import { listFacts } from "#cli/answer.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
 import type { CommandSet } from "#cli/command-set.ts";
 import { nameParser } from "#cli/option-values.ts";
-import { formatOption, type OutputFormat, textTable } from "#cli/output.ts";
+import { formatOption, textTable } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { successBody } from "#client/reply.ts";
@@ -29,7 +30,6 @@ import { findNameConflicts, type NamingFlags, planDeviceSpec, type Sighting } fr
 
 interface ListFlags extends AdministratorFiles {
   readonly board?: string;
-  readonly output: OutputFormat;
 }
 
 interface NameFlags extends AdministratorFiles, NamingFlags {
@@ -99,11 +99,7 @@ async function listBoardNames(client: ApiClient, named: string | undefined): Pro
   throw new UsageError(`the fleet has no board ${JSON.stringify(named)}: see \`bramble get boards\``);
 }
 
-async function printDeviceList(
-  connection: FleetConnection,
-  { board, output }: ListFlags,
-  io: CliContext,
-): Promise<void> {
+async function printDeviceList(connection: FleetConnection, { board }: ListFlags, io: CliContext): Promise<void> {
   const client = new ApiClient(connection.api);
   const boards = (await listBoardNames(client, board)).filter((name) => (board ?? name) === name);
   const [all, { items: named }] = await Promise.all([
@@ -111,39 +107,48 @@ async function printDeviceList(
     client.list(deviceResource),
   ]);
   const sightings = all.map((one) => ({ ...one, names: matchingDeviceNames(one, one.board, named) }));
-  if (output === "json") return io.out(`${JSON.stringify(sightings, null, 2)}\n`);
   const onBoard = Map.groupBy(all, (one) => one.board);
-  const rows = [
+  const rows: DeviceRow[] = [
     ...sightings
       .filter((one) => one.names.length > 0 || isWorthListing(one, onBoard.get(one.board) ?? []))
-      .map((one) => [
-        one.board,
-        one.path,
-        one.type,
-        one.names.join(",") || "-",
-        one.description || "-",
-        formatUsbIdentity(one),
-      ]),
+      .map((one) => ({ ...one, usb: formatUsbIdentity(one) })),
     ...named
       .filter(({ metadata }) => !sightings.some(({ names }) => names.includes(metadata.name)))
       .flatMap(unlistedDeviceRows),
-  ].filter(([own]) => board === undefined || own === board || own === "-");
-  if (rows.length === 0) return io.out("No devices were found.\n");
-  io.out(
-    textTable(
-      [["BOARD", "PATH", "TYPE", "NAME", "DESCRIPTION", "USB"], ...rows].map((row) =>
-        row.map((cell) => toOneLine(cell)),
-      ),
-    ),
-  );
-  if (named.length === 0) io.out("\nTo let pods use one of them: bramble devices name NAME PATH\n");
+  ].filter((row) => board === undefined || (row.board ?? board) === board);
+  const cells = rows.map(({ board = "-", path = "-", type, names, description, usb = "" }) => [
+    board,
+    path,
+    type,
+    names.join(",") || "-",
+    description || "-",
+    usb,
+  ]);
+  const table = textTable([["BOARD", "PATH", "TYPE", "NAME", "DESCRIPTION", "USB"], ...cells]);
+  const hint = named.length === 0 ? "\nTo let pods use one of them: bramble devices name NAME PATH\n" : "";
+  await io.show({
+    text: rows.length === 0 ? "No devices were found.\n" : `${table}${hint}`,
+    items: listFacts(rows, "board", "path", "type", "names", "description", "usb"),
+    json: sightings,
+  });
+}
+
+interface DeviceRow {
+  readonly board: string | undefined;
+  readonly path?: string | undefined;
+  readonly type: string;
+  readonly names: readonly string[];
+  readonly description?: string | undefined;
+  readonly usb?: string;
 }
 
 /** Builds table rows for a Device that is missing, or whose type boards do not list. */
-function unlistedDeviceRows({ metadata: { name }, spec, status }: Device): string[][] {
-  if (status.nodes !== undefined) return status.nodes.map((board) => [board, spec.path ?? "-", "other", name, "-"]);
-  const cause = findCondition(status.conditions, pluggedCondition)?.message ?? describeDeviceMatch(spec);
-  return [[spec.nodeName ?? "-", "-", "missing", name, cause]];
+function unlistedDeviceRows({ metadata: { name }, spec, status }: Device): DeviceRow[] {
+  const names = [name];
+  if (status.nodes !== undefined)
+    return status.nodes.map((board) => ({ board, path: spec.path, type: "other", names }));
+  const description = findCondition(status.conditions, pluggedCondition)?.message ?? describeDeviceMatch(spec);
+  return [{ board: spec.nodeName, type: "missing", names, description }];
 }
 
 async function createOrUpdateDevice(

@@ -1,12 +1,13 @@
 /** Finds what `bramble history` is asked about, and prints its entries. */
+
 import { apiPath } from "#api/api-path.ts";
 import { findObject } from "#api/requests/plain-objects.ts";
+import { listFacts } from "#cli/answer.ts";
 import type { CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
 import { findNamedApplication } from "#cli/objects/named-application.ts";
 import type { PlaceFlags } from "#cli/objects/object-options.ts";
 import { ObjectSession } from "#cli/objects/object-session.ts";
 import { ElsewhereError } from "#cli/objects/other-namespace.ts";
-import type { OutputFormat } from "#cli/output.ts";
 import { createSender } from "#client/reply.ts";
 import { parseDurationMs } from "#lib/duration-text.ts";
 import { UsageError } from "#lib/errors.ts";
@@ -16,7 +17,6 @@ import { formatHistory } from "./history-text.ts";
 
 export interface HistoryFlags extends PlaceFlags {
   readonly since: string;
-  readonly output: OutputFormat;
 }
 
 const boardPattern = /^(?:board|node)s?\/([^/]+)$/;
@@ -36,9 +36,27 @@ export async function showHistory(
   const send = createSender(fleet.api);
   const filter = subject === undefined ? { namespace: flags.namespace } : await findSubject(fleet, io, subject, flags);
   const page = await readHistory(send, { ...everything, ...filter, since });
-  if (flags.output === "json") io.out(`${JSON.stringify(page.entries, null, 2)}\n`);
-  else if (page.entries.length > 0) io.out(formatHistory(page.entries));
-  else io.err(`Nothing was recorded ${"time" in since ? "since" : "in the last"} ${flags.since}.\n`);
+  await io.show({
+    text: formatHistory(page.entries),
+    ifEmpty: `Nothing was recorded ${"time" in since ? "since" : "in the last"} ${flags.since}.\n`,
+    items: listFacts(
+      page.entries,
+      "startsAt",
+      "endsAt",
+      "durationSeconds",
+      { isOpen: ({ isOpen }) => isOpen === true },
+      "count",
+      "type",
+      "severity",
+      "title",
+      "detail",
+      "namespace",
+      "application",
+      "boards",
+      "user",
+    ),
+    json: page.entries,
+  });
   for (const note of listHistoryNotes(page)) io.err(`Warning: ${note}\n`);
 }
 

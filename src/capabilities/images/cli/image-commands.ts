@@ -9,9 +9,10 @@ import { imageUsesOf, loadedImageName } from "#api/rules/images/pod-images.ts";
 import type { LoginPlace } from "#api/rules/images/stored-login.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
 import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { listFacts } from "#cli/answer.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
 import { nameParser } from "#cli/option-values.ts";
-import { formatOption, type OutputFormat, textTable } from "#cli/output.ts";
+import { formatOption, textTable } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { successBody } from "#client/reply.ts";
@@ -60,13 +61,19 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     });
   command("list", "show which boards have which images")
     .addOption(formatOption())
-    .action(async (flags: AdministratorFiles & { readonly output: OutputFormat }) => {
+    .action(async (flags: AdministratorFiles) => {
       const client = await connectClient(flags);
       const rows = buildImageRows(
         (await client.list(loadedImageResource)).items,
         (await client.list(nodeResource)).items,
       );
-      io.out(flags.output === "json" ? `${JSON.stringify(rows, null, 2)}\n` : formatImageTables(rows));
+      const items = listFacts(rows, "image", "digest", "sizeBytes", "inEngines", {
+        isLoaded: ({ loaded }) => loaded !== undefined,
+        architectures: ({ loaded }) => loaded?.architectures,
+        keptOn: ({ loaded }) => loaded?.keptOn,
+        copies: ({ loaded }) => loaded?.copies,
+      });
+      await io.show({ text: formatImageTables(rows), items, json: rows });
     });
   command("remove", "remove loaded images from the fleet; pods that use them keep running")
     .argument("<image...>")

@@ -103,7 +103,12 @@ export const loadedImageResource: Resource<LoadedImage> = defineResource<LoadedI
     nameColumn,
     { name: "Image", description: "The name that pods use.", cell: ({ spec }) => shortImageName(spec.image) },
     { name: "Build", description: "The beginning of its digest.", cell: ({ spec }) => shortDigest(spec.digest) },
-    { name: "Size", description: "Compressed.", cell: (image) => byteText(storedBytes(image)) },
+    {
+      name: "Size",
+      description: "Compressed.",
+      cell: (image) => byteText(storedBytes(image)),
+      values: { Bytes: storedBytes },
+    },
     {
       name: "Kept on",
       description: "The boards that store the image.",

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
 import { nameParser } from "#cli/option-values.ts";
-import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { formatOption } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { UsageError } from "#lib/errors.ts";
 import type { ApproveFlags } from "./waiting-boards.ts";
@@ -12,9 +12,7 @@ const load = () => import("./waiting-boards.ts");
 export function addApprovalCommands(boards: Command, actions: CliActions, io: CliContext): void {
   addConnectionOptions(boards.command("waiting").description("show the boards that wait for approval"))
     .addOption(formatOption())
-    .action(async (flags: AdministratorFiles & { readonly output: OutputFormat }) =>
-      (await load()).showWaitingBoards(await actions.connect(flags), flags.output, io),
-    );
+    .action(async (flags: AdministratorFiles) => (await load()).showWaitingBoards(await actions.connect(flags), io));
   addConnectionOptions(boards.command("approve").description("let a waiting board join, or replace a dead board"))
     .argument("<id>", "its ID or serial number, as `bramble boards waiting` shows them")
     .option("--name <name>", "its name in the fleet; by default the one that it suggests", nameParser("--name"))

@@ -9,7 +9,7 @@ import { upgradeName } from "#capabilities/upgrades/contract/orders.ts";
 import { releaseTrustResource, trustedKeysOf } from "#capabilities/upgrades/contract/release-trust.ts";
 import type { CliContext, FleetConnection } from "#cli/cli-actions.ts";
 import { createToken, deleteToken } from "#cli/token-commands.ts";
-import { addVoter, showVoters } from "#cli/voter-commands.ts";
+import { addVoter, fetchVoters } from "#cli/voter-commands.ts";
 import { successBody } from "#client/reply.ts";
 import { hostOf } from "#lib/endpoint.ts";
 import { UsageError } from "#lib/errors.ts";
@@ -71,8 +71,8 @@ export function controlByApi(fleet: FleetConnection, io: CliContext): FleetContr
   return {
     getNodes: async () =>
       JSON.stringify(successBody(await fleet.api.request({ method: "GET", path: "/api/v1/nodes" }))),
-    listVoters: () => captureOutput((quiet) => showVoters(fleet, "json", quiet)),
-    addVoter: (node) => captureOutput((quiet) => addVoter(fleet, node, "text", quiet)),
+    listVoters: async () => JSON.stringify(await fetchVoters(fleet.api)),
+    addVoter: (node) => captureOutput(async (quiet) => quiet.out((await addVoter(fleet, node, quiet)).text)),
     createToken: (kind) => captureOutput((quiet) => createToken(fleet, { ...token, ...kind }, quiet)),
     approveSuccessor: (id, replaces) =>
       captureOutput((quiet) => approveBoard(fleet, id, { replaces, wait: false }, quiet)),

@@ -1,8 +1,10 @@
 /** `bramble boards waiting`, `approve` and `deny`: the boards that have asked with a token for approval. */
+
 import { ApiError } from "#api/api-error.ts";
 import { siteLabel } from "#api/board-labels.ts";
+import { listFacts, toIsoTime } from "#cli/answer.ts";
 import type { CliContext, FleetConnection } from "#cli/cli-actions.ts";
-import { type OutputFormat, textTable } from "#cli/output.ts";
+import { textTable } from "#cli/output.ts";
 import { formatUtcTime, postToWaitingList } from "#cli/token-commands.ts";
 import { FleetUnreachableError, UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
@@ -36,18 +38,21 @@ const joinPolling = { everyMs: 1_000, timeoutMs: 90_000 };
 const readList = async (fleet: FleetConnection) =>
   waitingListSchema.parse(await postToWaitingList(fleet, waitingListPath, {}));
 
-export async function showWaitingBoards(fleet: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
+export async function showWaitingBoards(fleet: FleetConnection, io: CliContext): Promise<void> {
   const list = await readList(fleet);
-  if (output === "json") return io.out(`${JSON.stringify(list, undefined, 2)}\n`);
-  if (list.boards.length === 0)
-    return io.err("No board waits. Boards can ask with a token from: bramble token create --approval\n");
   const rows = list.boards.map((board) => [
     board.id,
     ...[board.serial, board.model, board.address, board.name].map((words) => toOneLine(words) || "-"),
     formatUtcTime(board.sinceMs),
     describeDecision(board),
   ]);
-  io.out(textTable([["ID", "SERIAL", "MODEL", "ADDRESS", "NAME", "SINCE", "STATE"], ...rows]));
+  const boards = list.boards.map((board) => ({ ...board, since: toIsoTime(board.sinceMs) }));
+  await io.show({
+    text: textTable([["ID", "SERIAL", "MODEL", "ADDRESS", "NAME", "SINCE", "STATE"], ...rows]),
+    ifEmpty: "No board waits. Boards can ask with a token from: bramble token create --approval\n",
+    items: listFacts(boards, "id", "serial", "model", "address", "name", "since", { state: describeDecision }),
+    json: { ...list, boards },
+  });
   for (const board of list.boards.filter(({ decision }) => decision !== "denied"))
     for (const remark of listRemarks(board)) io.err(`${board.id}: ${remark}\n`);
   for (const token of list.fullTokens) io.err(`warning: ${describeFullList(token)}\n`);

@@ -6,6 +6,7 @@ import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-action
 import { getObjects } from "#cli/objects/get-command.ts";
 import { ObjectSession } from "#cli/objects/object-session.ts";
 import { durationParser, nameParser } from "#cli/option-values.ts";
+import { formatOption } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { UsageError } from "#lib/errors.ts";
@@ -66,15 +67,17 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
     .action(async (type: ReceiverType, url: string, flags: AddFlags) =>
       addReceiver(await connectClient(flags), type, url, flags, io),
     );
-  command("list", "show the receivers, and whether alerts reach them").action(async (flags: AdministratorFiles) => {
-    const session = await ObjectSession.open(await actions.connect(flags), io, {});
-    await getObjects(session, ["alertreceivers"], {
-      showLabels: false,
-      headers: true,
-      watch: false,
-      ignoreNotFound: false,
+  command("list", "show the receivers, and whether alerts reach them")
+    .addOption(formatOption())
+    .action(async (flags: AdministratorFiles) => {
+      const session = await ObjectSession.open(await actions.connect(flags), io, {});
+      await getObjects(session, ["alertreceivers"], {
+        showLabels: false,
+        headers: true,
+        watch: false,
+        ignoreNotFound: false,
+      });
     });
-  });
   command("test", "send a test message from the leader")
     .argument("[name]", "a receiver; by default all")
     .action(async (name: string | undefined, flags: AdministratorFiles) => {

@@ -1,8 +1,9 @@
 /** `bramble hardware`: shows the hardware of this board or another one. */
 
 import type { Command } from "commander";
+import { listFacts } from "#cli/answer.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
-import { formatOption, type OutputFormat, textTable } from "#cli/output.ts";
+import { formatOption, textTable } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { successBody } from "#client/reply.ts";
 import { toOneLine } from "#lib/one-line.ts";
@@ -12,11 +13,20 @@ import type { MonitoringActions } from "./monitoring-actions.ts";
 export function addHardwareCommand(program: Command, actions: CliActions & MonitoringActions, io: CliContext): void {
   addConnectionOptions(program.command("hardware").description("show a board's model, disks, USB devices and Wi-Fi"))
     .argument("[board]", "a board of the fleet; by default this machine")
-    .addOption(formatOption())
-    .action(async (board: string | undefined, flags: AdministratorFiles & { output: OutputFormat }) => {
+    .addOption(formatOption("disks", "usb", "wifi"))
+    .action(async (board: string | undefined, flags: AdministratorFiles) => {
       const hardware =
         board === undefined ? await actions.hardware() : await fetchBoardHardware(await actions.connect(flags), board);
-      io.out(flags.output === "json" ? `${JSON.stringify(hardware, null, 2)}\n` : formatHardware(hardware));
+      await io.show({
+        text: formatHardware(hardware),
+        items: listFacts([hardware], "model", "revision", "processor", "memoryBytes", "system", "kernel", "notes"),
+        tables: {
+          disks: listFacts(hardware.disks, "name", "model", "sizeBytes", "mounts"),
+          usb: listFacts(hardware.usb, "id", "name"),
+          wifi: listFacts(hardware.wifi, "interface", "network", "signalDbm", "megahertz"),
+        },
+        json: hardware,
+      });
     });
 }
 

@@ -20,7 +20,7 @@ import { defaultLink } from "#platform/host/network/default-link.ts";
 import { lanLinks } from "#platform/host/network/own-address.ts";
 import { runCommand } from "#platform/host/run-command.ts";
 import { writeDurably } from "#platform/host/write-durably.ts";
-import { type UplinkUse, uplinkUseSchema } from "#protocol/telemetry/node-telemetry.ts";
+import { type UplinkRecord, type UplinkUse, uplinkRecordSchema } from "#protocol/telemetry/node-telemetry.ts";
 import {
   addToMonthlyUse,
   noBytes,
@@ -102,7 +102,10 @@ async function startUplink(context: Context) {
     return { againMs: msUntilNextInterval(clock, routeCheckMs) };
   };
   const loop = startLoop({ name: "uplink", failure: notSaved, reconcile }, context);
-  const last = (): UplinkUse => ({ ...use, ...(problem !== undefined && { problem }) });
+  const last = (): UplinkUse => {
+    const { otherMonths: _, ...current } = use;
+    return { ...current, ...(problem !== undefined && { problem }) };
+  };
   services.traffic.subscribe(({ kind, bytes }) => {
     if (kind === "saved") sparedBytes += bytes;
     else payload[kind] += bytes;
@@ -120,7 +123,7 @@ async function startUplink(context: Context) {
         dueAtMs = 0;
         loop.wake();
         await loop.whenIdle();
-        return JSON.stringify(last());
+        return JSON.stringify({ ...use, problem });
       }),
     },
     async stop() {
@@ -134,8 +137,8 @@ async function startUplink(context: Context) {
 }
 
 /** Reads the saved monthly usage, or starts at zero if the file is unreadable. */
-async function readSavedUsage(path: string): Promise<UplinkUse> {
-  return jsonAs(uplinkUseSchema, await readFile(path, "utf8").catch(() => "")) ?? { month: "", bytes: noBytes };
+async function readSavedUsage(path: string): Promise<UplinkRecord> {
+  return jsonAs(uplinkRecordSchema, await readFile(path, "utf8").catch(() => "")) ?? { month: "", bytes: noBytes };
 }
 
 function desiredCounterTable({ board: { identity } }: Context, brokers: readonly Endpoint[]): string | undefined {

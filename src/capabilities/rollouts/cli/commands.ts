@@ -10,11 +10,13 @@ import {
 } from "#cli/board-choice.ts";
 import type { CommandSet } from "#cli/command-set.ts";
 import { type ApplicationCommands, parseApplications, yesOption } from "#cli/objects/application-words.ts";
+import { givesVerdict } from "#cli/objects/exit-code.ts";
 import type { KindCommands } from "#cli/objects/kind-commands.ts";
 import { addLogFilterOptions } from "#cli/objects/log-filter-options.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "#cli/objects/object-options.ts";
 import { optionalDuration, parseWholeNumber } from "#cli/objects/object-values.ts";
 import { withNamespaceFallback } from "#cli/objects/with-share.ts";
+import { createOutputOption, formatOption } from "#cli/output.ts";
 import { overrideBusyPods } from "./busy-pods.ts";
 import type { FailedLogsFlags } from "./failed-logs.ts";
 import { findApplicationOfService, findRollouts, type NamedRollout } from "./named-rollouts.ts";
@@ -62,6 +64,8 @@ function addRolloutCommands(
         .default(0)
         .argParser(optionalDuration("--timeout")),
     )
+    .addOption(formatOption())
+    .setOptionValue(givesVerdict, true)
     .action(async (words: string[], flags: Flags & { readonly watch: boolean; readonly timeout: number }) => {
       await showRolloutStatus(await find(words, flags), { watch: flags.watch, timeoutMs: flags.timeout }, kinds);
     });
@@ -84,7 +88,7 @@ function addRolloutCommands(
         .default(0)
         .argParser(parseWholeNumber),
     )
-    .addOption(new Option("-o, --output <form>", "print for a program to read").choices(["json", "yaml"]))
+    .addOption(createOutputOption(["text", "json", "yaml", "csv"]))
     .action(async (words: string[], flags: Flags & HistoryFlags) =>
       showRolloutHistory(await find(words, flags), flags),
     );

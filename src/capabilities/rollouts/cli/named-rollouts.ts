@@ -8,6 +8,7 @@ import { formatObjectName, type ObjectSession } from "#cli/objects/object-sessio
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "#cli/objects/targets.ts";
 import { findProjectOf } from "../contract/history/read-history.ts";
+import type { ShownStep } from "./rollout-report.ts";
 
 /** An object that has a rollout, with a session in its namespace. */
 export interface NamedRollout {
@@ -17,6 +18,8 @@ export interface NamedRollout {
   readonly shown: string;
   /** A replicated service is in its Project's revisions, but keeps a rollout of its own. */
   readonly isReplicatedService?: boolean;
+  /** Gets the boards' steps at each look of `bramble rollout status`. */
+  readonly noteSteps?: (steps: readonly ShownStep[]) => void;
 }
 
 export async function findRollouts(

@@ -1,10 +1,10 @@
 /** Prints the news of one rollout for `bramble rollout status`: its stages, and each board's step. */
 
 import { hasEarlierRevision } from "#api/rules/workload-revisions.ts";
+import { RolloutError } from "#cli/objects/exit-code.ts";
 import { formatWorkload } from "#cli/objects/named-application.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
-import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { rollbackWarnings } from "../contract/annotations.ts";
 import { blamesRestoredVersion, failedLogsCommand, findMainFailure } from "../contract/failure-text.ts";
@@ -56,9 +56,9 @@ export function withLastLine(
 
 const undecided: Progress = { isDone: false };
 
-/** Returns a function that prints what is new. That function throws `UsageError` if the rollout has failed. */
+/** Returns a function that prints what is new. That function throws `RolloutError` if the rollout has failed. */
 export function createProgressPrinter(
-  { session, target }: NamedRollout,
+  { session, target, noteSteps }: NamedRollout,
   watch: boolean,
   subject = `${target.kind.singular} "${target.name}"`,
 ): ProgressPrinter {
@@ -82,6 +82,7 @@ export function createProgressPrinter(
     const steps = isOfProject ? withRevisions(aged, context, pods) : aged;
     out(formatBoardSteps(steps, shownSteps));
     shownSteps = steps;
+    noteSteps?.(steps);
     const versions = isOfProject
       ? describeRunningRevisions(context, pods)
       : describeRunningVersions(workload, context, pods, startMs);
@@ -101,7 +102,7 @@ export function createProgressPrinter(
       const mayBeUndone = watch && known.phase === "Stopped" && !wasStopped;
       wasStopped = true;
       if (mayBeUndone) return undecided;
-      throw new UsageError((await reportFailure(session, workload, known, pods.unready)) ?? failed);
+      throw new RolloutError((await reportFailure(session, workload, known, pods.unready)) ?? failed);
     }
     const progress = describeRolloutProgress(target.kind.singular, target.name, workload, subject);
     // The fleet goes on watching a version that has lasted, but the command does not wait for that.
@@ -117,7 +118,7 @@ export function createProgressPrinter(
     endingLooks = ending === undefined ? 0 : endingLooks + 1;
     const isSettled = ending !== undefined && (watch ? endingLooks >= ending.looks : !ending.isFailure);
     if (isSettled && ending.isFailure)
-      throw new UsageError(`${subject} ${ending.words}: correct the version, or undo it`);
+      throw new RolloutError(`${subject} ${ending.words}: correct the version, or undo it`);
     const hasPods = pods.pods.length > 0;
     if ((progress.done || isSettled) && hasPods && known !== undefined && isUnproven(known)) return undecided;
     if (progress.done && watch && !(await confirmYoungContainers(session, workload))) return undecided;

@@ -3,9 +3,9 @@
 import { readObject } from "#api/requests/plain-objects.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
 import { revisionsOf } from "#api/rules/workload-revisions.ts";
+import { RolloutError } from "#cli/objects/exit-code.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
-import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { poll } from "#lib/poll.ts";
 import { rollbackWarnings, valuesWarnings } from "../contract/annotations.ts";
@@ -56,7 +56,7 @@ export function createProjectPrinter(rollout: NamedRollout, watch: boolean): Pro
       return { isDone: false, line: `Waiting for the fleet to take up the last change of ${subject}...` };
     if (incomplete.names !== `${unapplied}`) incomplete = { names: `${unapplied}`, sinceMs: io.nowMs() };
     const words = describeIncompleteApply(unapplied);
-    if (io.nowMs() - incomplete.sinceMs >= applyMsMax) throw new UsageError(`${words}: apply the project again`);
+    if (io.nowMs() - incomplete.sinceMs >= applyMsMax) throw new RolloutError(`${words}: apply the project again`);
     return { isDone: false, line: `Waiting for ${subject}: ${words} until it is applied again` };
   }
 
@@ -83,7 +83,7 @@ export function createProjectPrinter(rollout: NamedRollout, watch: boolean): Pro
     const copies = view.broken.size > 0 ? await readSelectedPods(session.request, project) : undefined;
     const dead = findDeadService(view, copies ?? []);
     if (dead?.isCrashing)
-      throw new UsageError(
+      throw new RolloutError(
         `the service ${dead.name} crashes on every board: see \`bramble compose logs ${dead.name}\``,
       );
     if (dead !== undefined)

@@ -3,6 +3,7 @@
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import type { RevisionTemplate } from "#api/rules/workload-revisions.ts";
 import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import { type Answer, listFacts } from "#cli/answer.ts";
 import { textTable } from "#cli/output.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { isProject, type LoggedEntry, readHistory } from "../contract/history/read-history.ts";
@@ -16,7 +17,6 @@ import { indentLog } from "./rollout-report.ts";
 export interface HistoryFlags {
   /** 0 for all revisions. */
   readonly revision: number;
-  readonly output?: "json" | "yaml";
 }
 
 /** The number of changes in a row of the table. `--revision` shows all. */
@@ -24,13 +24,14 @@ const changesMax = 4;
 
 /** A Compose project has one history. Each workload of a Helm release has its own. */
 export async function showRolloutHistory(rollouts: readonly NamedRollout[], flags: HistoryFlags): Promise<void> {
-  for (const [index, rollout] of rollouts.filter(({ isReplicatedService }) => !isReplicatedService).entries()) {
-    if (index > 0) rollout.session.io.out(flags.output === "yaml" ? "---\n" : "\n");
-    await showOneHistory(rollout, flags);
+  const chosen = rollouts.filter(({ isReplicatedService }) => !isReplicatedService);
+  for (const [index, rollout] of chosen.entries()) {
+    const { text, ...answer } = await describeHistory(rollout, flags);
+    await rollout.session.io.show({ ...answer, text: index > 0 ? `\n${text}` : text, isOneLine: chosen.length > 1 });
   }
 }
 
-async function showOneHistory({ session, target, shown }: NamedRollout, flags: HistoryFlags): Promise<void> {
+async function describeHistory({ session, target, shown }: NamedRollout, flags: HistoryFlags): Promise<Answer> {
   const workload = await readRevisedWorkload(session, target);
   const history = await readHistory(session.request, workload);
   const { revisions } = history;
@@ -39,18 +40,32 @@ async function showOneHistory({ session, target, shown }: NamedRollout, flags: H
   const one = entries.find(({ revision }) => revision === chosen?.revision);
   // No pod is made from a Project's template.
   const template = isProject(workload) ? undefined : chosen?.template;
-  const { out } = session.io;
-  if (flags.output !== undefined) {
-    const json = JSON.stringify(one ? { ...one, template } : { revisions: entries }, undefined, 4);
-    out(flags.output === "json" ? `${json}\n` : yamlText(JSON.parse(json)));
-    return;
-  }
-  out(`${shown}\n${one ? formatRevision(one, template) : formatHistory(entries, isProject(workload))}`);
+  const text = one ? formatRevision(one, template) : formatHistory(entries, isProject(workload));
   const pins = Array.from(readBoardPins(workload)).filter(
     ([, { version }]) => !chosen || version === versionOfRevision(chosen),
   );
   const lines = listPinLines(new Map(pins), revisions, session.io.nowMs());
-  if (lines.length > 0) out(`\n${lines.join("\n")}\n`);
+  return {
+    text: `${shown}\n${text}${lines.length > 0 ? `\n${lines.join("\n")}\n` : ""}`,
+    items: listFacts(
+      one ? [one] : entries,
+      { rollout: () => shown },
+      "revision",
+      "changeCause",
+      "time",
+      "author",
+      "fate",
+      "failure",
+      {
+        ready: ({ pods }) => pods?.ready,
+        total: ({ pods }) => pods?.total,
+        pinnedBoards: ({ pins = [] }) => pins.map(({ board }) => board),
+      },
+      "changes",
+      "images",
+    ),
+    json: one ? { ...one, template } : { revisions: entries },
+  };
 }
 
 function formatHistory(entries: readonly LoggedEntry[], isOfProject: boolean): string {

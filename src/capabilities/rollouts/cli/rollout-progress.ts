@@ -4,8 +4,8 @@ import { z } from "zod";
 import { rolloutWaitMessage } from "#api/rules/daemon-set/boards-reached.ts";
 import { findSuccessorWait } from "#api/rules/successor-wait.ts";
 import { hasEarlierRevision } from "#api/rules/workload-revisions.ts";
+import { RolloutError } from "#cli/objects/exit-code.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
-import { UsageError } from "#lib/errors.ts";
 
 const workloadSchema = z.object({
   metadata: z.looseObject({ generation: z.number().default(0) }),
@@ -42,7 +42,7 @@ export function isGenerationObserved(object: PlainObject): boolean {
 }
 
 /**
- * Returns a progress line, and whether the rollout is complete. Throws `UsageError` if it is stuck. `subject` names the
+ * Returns a progress line, and whether the rollout is complete. Throws `RolloutError` if it is stuck. `subject` names the
  * workload in the line.
  */
 export function describeRolloutProgress(
@@ -67,7 +67,7 @@ export function describeRolloutProgress(
       ? `Undo it with \`bramble rollout undo ${kind} ${name}\``
       : `See why with \`bramble describe ${kind} ${name}\``;
     const cause = successor === undefined ? "" : ` The old pod keeps running, because ${successor.message}.`;
-    throw new UsageError(`${stuck.message ?? "The rollout is stuck."}${cause} ${advice}`);
+    throw new RolloutError(`${stuck.message ?? "The rollout is stuck."}${cause} ${advice}`);
   }
   const waiting = `Waiting for ${subject} rollout to finish:`;
   const wait = successor?.message ?? rolloutWaitMessage(status.conditions);

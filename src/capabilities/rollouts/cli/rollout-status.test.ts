@@ -167,6 +167,9 @@ it("fails for a version that was undone, and does not go back to that one", asyn
     code: 1,
     err: expect.stringContaining("the update was undone: revision 3 failed on b1"),
   });
+  const { code, out } = await rollout("status -o json");
+  expect([code, JSON.parse(out)]).toMatchObject([1, { state: "failed", message: expect.stringContaining("undone") }]);
+  expect(JSON.parse(out).items.map(({ board }: { board: string }) => board)).toEqual(["b1", "b2", "b3", "b4"]);
   await rollout("undo");
   await fleet.runs(["v1", "v1", "v1", "v1"]);
 });

@@ -2,18 +2,21 @@
 
 import { ApiError } from "#api/api-error.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { listFacts } from "#cli/answer.ts";
+import { RolloutError } from "#cli/objects/exit-code.ts";
 import { findKindCommands, type KindCommands } from "#cli/objects/kind-commands.ts";
 import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
 import { type PlainObject, parsePlainObject } from "#cli/objects/plain-object.ts";
 import type { Target } from "#cli/objects/targets.ts";
 import { successBody } from "#client/reply.ts";
-import { FleetUnreachableError, messageOf, UsageError } from "#lib/errors.ts";
+import { FleetUnreachableError, messageOf } from "#lib/errors.ts";
 import { retry } from "#lib/poll.ts";
 import { valuesWarnings } from "../contract/annotations.ts";
 import { remindOfOldPins } from "../contract/pins/describe-pins.ts";
 import { isProjectTarget, type NamedRollout, nameApplication } from "./named-rollouts.ts";
 import { createProgressPrinter, withLastLine } from "./progress-printer.ts";
 import { createProjectPrinter } from "./project-printer.ts";
+import type { ShownStep } from "./rollout-report.ts";
 import { requireRollout } from "./steer-rollout.ts";
 
 interface StatusFlags {
@@ -29,15 +32,45 @@ export async function showRolloutStatus(
 ): Promise<void> {
   // The command goes on without a reader of its output, because scripts rely on its exit code.
   const signal = timeoutMs === 0 ? new AbortController().signal : AbortSignal.timeout(timeoutMs);
-  for (const rollout of rollouts) if (!rollout.isReplicatedService) await followRollout(rollout, watch, signal, kinds);
+  const steps = new Map<string, readonly ShownStep[]>();
+  // People have seen the progress already, so there is no text.
+  const report = (about: { readonly state: string; readonly message?: string }) =>
+    rollouts[0]?.session.io.show({ text: "", about, items: listStepFacts(steps) });
+  let isComplete = true;
+  try {
+    for (const rollout of rollouts.filter(({ isReplicatedService }) => !isReplicatedService)) {
+      const noteSteps = (latest: readonly ShownStep[]) => steps.set(rollout.shown, latest);
+      if (!(await followRollout({ ...rollout, noteSteps }, watch, signal, kinds))) isComplete = false;
+    }
+  } catch (error) {
+    if (error instanceof RolloutError)
+      await report({ state: error instanceof RolloutTimeout ? "timedOut" : "failed", message: error.message });
+    throw error;
+  }
+  await report({ state: isComplete ? "complete" : "inProgress" });
 }
 
+class RolloutTimeout extends RolloutError {}
+
+function listStepFacts(byRollout: ReadonlyMap<string, readonly ShownStep[]>) {
+  const rows = Array.from(byRollout).flatMap(([rollout, steps]) => steps.map((step) => ({ ...step, rollout })));
+  return listFacts(
+    rows,
+    "rollout",
+    { board: ({ node }) => node, revision: ({ revision }) => Number(revision) || undefined },
+    "step",
+    "why",
+    "pinnedSince",
+  );
+}
+
+/** Resolves with whether the rollout is complete. Throws `RolloutError`. */
 async function followRollout(
   rollout: NamedRollout,
   watch: boolean,
   signal: AbortSignal,
   kinds: readonly KindCommands[],
-): Promise<void> {
+): Promise<boolean> {
   const { session, target } = rollout;
   requireRollout(target);
   const { kind, name } = target;
@@ -56,15 +89,17 @@ async function followRollout(
     }
     return showProgress(current);
   };
-  if ((await show(workload)) || !watch) return;
+  const isComplete = await show(workload);
+  if (isComplete || !watch) return isComplete;
   const showNextChange = async () => {
     workload = await waitForWorkloadChange(session, target, workload, signal);
     return !signal.aborted && (await show(workload));
   };
   while (!(await retryWhileVoterIsAway(session, signal, showNextChange))) {
     const object = isProjectTarget(target) ? `app ${nameApplication(workload)}` : `${kind.singular} ${name}`;
-    if (signal.aborted) throw new UsageError(`the rollout is not complete yet: see \`bramble describe ${object}\``);
+    if (signal.aborted) throw new RolloutTimeout(`the rollout is not complete yet: see \`bramble describe ${object}\``);
   }
+  return true;
 }
 
 /** Polling interval: stages and downloads progress without changing the workload. */
@@ -72,7 +107,7 @@ const checkEveryMs = 2_000;
 
 const voterAwayMsMax = 120_000;
 
-/** A voter that restarts, as in an upgrade, must not end the command: scripts take its status 1 for a failed rollout. */
+/** A voter that restarts, as in an upgrade, must not end the command, because the rollout goes on. */
 function retryWhileVoterIsAway<T>({ io }: ObjectSession, signal: AbortSignal, action: () => Promise<T>): Promise<T> {
   let isReported = false;
   const isTemporary = (error: unknown) => {
@@ -114,6 +149,6 @@ async function waitForWorkloadChange(
     over.abort();
   }
   const reply = await session.api.request({ method: "GET", path: session.pathOf({ kind, name }) });
-  if (reply.status === 404) throw new UsageError(`${formatObjectName(kind, name)} was deleted`);
+  if (reply.status === 404) throw new RolloutError(`${formatObjectName(kind, name)} was deleted`);
   return parsePlainObject(successBody(reply));
 }

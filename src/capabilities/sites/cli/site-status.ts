@@ -1,4 +1,5 @@
 /** The part of `bramble status` that shows a site's boards, applications and BoardJobs while no voter answers. */
+import { type AnswerPart, listFacts, toIsoTime } from "#cli/answer.ts";
 import { textTable } from "#cli/output.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { formatLocalTime } from "#lib/local-time.ts";
@@ -8,7 +9,7 @@ import type { BoardAnswer, PodSummary } from "../contract/board-summary.ts";
 type PlacedPod = PodSummary & { readonly board: string };
 
 /** The first answer is that of this board. */
-export function formatSiteStatus(answers: readonly BoardAnswer[], nowMs: number): string {
+export function describeSiteStatus(answers: readonly BoardAnswer[], nowMs: number): AnswerPart {
   const boards = answers.map((answer, index) => [answer.board, describeBoard(answer, index === 0)]);
   const pods = answers.flatMap(({ board, summary }) => summary?.pods.map((pod) => ({ ...pod, board })) ?? []);
   const byApplication = Map.groupBy(pods, ({ namespace, application }) => `${namespace} ${application}`);
@@ -16,7 +17,7 @@ export function formatSiteStatus(answers: readonly BoardAnswer[], nowMs: number)
   const jobs = listJobRows(answers, nowMs);
   const jobHeads = ["NAMESPACE", "BOARDJOB", "BOARDS", "LAST RUN", "RESULT", "NEXT", "NOTE"];
   const isComplete = answers.every(({ summary }) => summary !== undefined);
-  return [
+  const text = [
     "The fleet does not answer, so this was read from the boards of this site.\n",
     textTable([["BOARD", "STATE"], ...boards.sort(compareRows)]),
     applications.length === 0
@@ -28,6 +29,23 @@ export function formatSiteStatus(answers: readonly BoardAnswer[], nowMs: number)
     ...(jobs.length === 0 ? [] : [textTable([jobHeads, ...jobs.sort(compareRows)])]),
     ...(isComplete ? [] : ["The pods of boards without an answer are not listed.\n"]),
   ].join("\n");
+  const runs = answers.flatMap(({ board, summary }) => summary?.jobs?.map((job) => ({ ...job, board })) ?? []);
+  return {
+    text: `${text}\n`,
+    tables: {
+      siteBoards: listFacts(answers, "board", {
+        problem: (each) => (each.summary ? undefined : each.problem),
+        faults: ({ summary }) => summary?.faults,
+      }),
+      sitePods: listFacts(pods, "namespace", "application", "board", "isReady", "status", "address", "leftTo", {
+        takenFrom: ({ takeover }) => takeover?.from,
+      }),
+      siteJobs: listFacts(runs, "namespace", "name", "board", "result", "notes", {
+        last: ({ lastMs }) => toIsoTime(lastMs),
+        next: ({ nextMs }) => toIsoTime(nextMs),
+      }),
+    },
+  };
 }
 
 function compareRows(one: readonly string[], other: readonly string[]): number {

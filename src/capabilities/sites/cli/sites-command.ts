@@ -1,19 +1,16 @@
 /** `bramble sites`: shows each site, its boards, and what it could do without its uplink. */
+
 import { createWordLookup } from "#api/rules/applications/application-name.ts";
+import { listFacts } from "#cli/answer.ts";
 import type { AdministratorFiles, CliContext, FleetConnection } from "#cli/cli-actions.ts";
 import type { CommandSet } from "#cli/command-set.ts";
-import { formatOption, type OutputFormat, textTable } from "#cli/output.ts";
+import { formatOption, textTable } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { successBody } from "#client/reply.ts";
 import { UsageError } from "#lib/errors.ts";
-import { toOneLine } from "#lib/one-line.ts";
 import { type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import type { SiteApplication, SiteOverview } from "#protocol/telemetry/site-overview.ts";
 import { describeAlertDelay, describeSiteAlone, describeSiteBoard, describeSiteState } from "../contract/site-words.ts";
-
-interface SitesFlags extends AdministratorFiles {
-  readonly output: OutputFormat;
-}
 
 export const sitesCommands: CommandSet = {
   extend: (actions, io) => ({
@@ -21,21 +18,39 @@ export const sitesCommands: CommandSet = {
       afterToken: (program) =>
         addConnectionOptions(program.command("sites"))
           .description("show each site, its boards, and what it could do without its uplink")
-          .addOption(formatOption())
-          .action(async (flags: SitesFlags) => printSites(await actions.connect(flags), flags, io)),
+          .addOption(formatOption("applications"))
+          .action(async (flags: AdministratorFiles) => printSites(await actions.connect(flags), io)),
     },
   }),
 };
 
-async function printSites({ api }: FleetConnection, { output }: SitesFlags, io: CliContext): Promise<void> {
+async function printSites({ api }: FleetConnection, io: CliContext): Promise<void> {
   const answer = successBody(await api.request({ method: "GET", path: overviewPath }));
   const { sites, applications } = overviewSchema.parse(answer);
   if (sites === undefined) throw new UsageError("sites span namespaces: this needs the right to view the whole fleet");
-  if (output === "json") return io.out(`${JSON.stringify(sites, null, 2)}\n`);
-  io.out(formatSites(sites, io.nowMs()));
-  const rows = listApplicationRows(sites, applications);
-  if (rows.length === 0) return;
-  io.out(`\n${textTable([["SITE", "NAMESPACE", "APPLICATION", "BOARDS", "IF A BOARD DIES WITHOUT VOTERS"], ...rows])}`);
+  const placed = listSiteApplications(sites, applications);
+  const rows = placed.map(({ site, namespace, application, boards, failover }) => [
+    site,
+    namespace,
+    application,
+    boards.length > 3 ? `${boards.length} boards` : boards.join(","),
+    failover,
+  ]);
+  const heads = ["SITE", "NAMESPACE", "APPLICATION", "BOARDS", "IF A BOARD DIES WITHOUT VOTERS"];
+  const nameBoards =
+    (isChosen: (board: SiteOverview["boards"][number]) => boolean) =>
+    ({ boards }: SiteOverview) =>
+      boards.filter(isChosen).map(({ name }) => name);
+  await io.show({
+    text: `${formatSites(sites, io.nowMs())}${rows.length === 0 ? "" : `\n${textTable([heads, ...rows])}`}`,
+    items: listFacts(sites, "name", "awaySince", "alertAfterMs", "hasMajority", {
+      onlineBoards: nameBoards(({ isOnline }) => isOnline),
+      offlineBoards: nameBoards(({ isOnline }) => !isOnline),
+      voters: nameBoards(({ isVoter }) => isVoter),
+    }),
+    tables: { applications: listFacts(placed, "site", "namespace", "application", "boards", "survives", "failover") },
+    json: sites,
+  });
 }
 
 function formatSites(sites: readonly SiteOverview[], nowMs: number): string {
@@ -49,19 +64,17 @@ function formatSites(sites: readonly SiteOverview[], nowMs: number): string {
   return textTable([["SITE", "STATE", "ALERT", "WHEN CUT OFF", "BOARDS"], ...rows]);
 }
 
-function listApplicationRows(sites: readonly SiteOverview[], workloads: Overview["applications"]): string[][] {
+function listSiteApplications(sites: readonly SiteOverview[], workloads: Overview["applications"]) {
   const findWord = createWordLookup(workloads);
   const keyOf = ({ namespace, resource, name }: Pick<SiteApplication, "namespace" | "resource" | "name">) =>
     `${namespace}/${resource}/${name}`;
   // Only the overview's own entry tells a workload's project or release.
   const byKey = new Map(workloads.map((each) => [keyOf(each), each]));
   return sites.flatMap((site) =>
-    site.applications.map((each) => [
-      site.name,
-      each.namespace,
-      findWord(byKey.get(keyOf(each)) ?? each),
-      each.boards.length > 3 ? `${each.boards.length} boards` : each.boards.join(","),
-      toOneLine(each.failover),
-    ]),
+    site.applications.map((each) => ({
+      ...each,
+      site: site.name,
+      application: findWord(byKey.get(keyOf(each)) ?? each),
+    })),
   );
 }

@@ -1,6 +1,6 @@
 /** Makes `bramble status` show the board's site while the fleet does not answer. */
 import type { CommandSet } from "#cli/command-set.ts";
-import { formatSiteStatus } from "../cli/site-status.ts";
+import { describeSiteStatus } from "../cli/site-status.ts";
 import type { BoardAnswer } from "../contract/board-summary.ts";
 
 interface SiteStatusActions {
@@ -12,7 +12,7 @@ export const siteStatusCommands: CommandSet<SiteStatusActions> = {
   extend: (actions) => ({
     async statusWithoutFleet(dataDir) {
       const answers = await actions.askSite(dataDir);
-      return answers.length === 0 ? undefined : formatSiteStatus(answers, Date.now());
+      return answers.length === 0 ? undefined : describeSiteStatus(answers, Date.now());
     },
   }),
 };

@@ -2,7 +2,8 @@
 
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { secretResource } from "#api/kinds/secret.ts";
-import { type OutputFormat, textTable } from "#cli/output.ts";
+import { type Answer, listFacts } from "#cli/answer.ts";
+import { textTable } from "#cli/output.ts";
 import type { ApiClient } from "#client/api-client.ts";
 import { createSender } from "#client/reply.ts";
 import { retryOnConflict } from "#client/retry-on-conflict.ts";
@@ -52,11 +53,7 @@ export async function finishTheftRecord(
 }
 
 /** Describes what the board had, or each stolen board if `only` is undefined. Throws `UsageError`. */
-export async function describeThefts(
-  client: ApiClient,
-  only: string | undefined,
-  output: OutputFormat,
-): Promise<string> {
+export async function describeThefts(client: ApiClient, only: string | undefined): Promise<Answer> {
   const fleet = await readFleet(client);
   const thefts = fleet.secrets.flatMap((record) => {
     const board = boardOfRecord(record);
@@ -75,7 +72,6 @@ export async function describeThefts(
     return { board, items };
   });
   if (only !== undefined && thefts.length === 0) throw noRecordError(only);
-  if (output === "json") return `${JSON.stringify({ thefts }, undefined, 2)}\n`;
   const texts = thefts.map(({ board, items }) => {
     if (items.length === 0) return `${board} had no values or claims that the fleet knows of.\n`;
     const rows = items.map(({ id, what, advice = "", isOpen, unchangedKeys }) => {
@@ -84,7 +80,12 @@ export async function describeThefts(
     });
     return `${board} had:\n\n${textTable([["ITEM", "WHAT", "TO DO"], ...rows])}`;
   });
-  return texts.length === 0 ? "No stolen board is on the list.\n" : [...texts, notListed].join("\n");
+  const all = thefts.flatMap(({ board, items }) => items.map((item) => ({ ...item, board })));
+  return {
+    text: texts.length === 0 ? "No stolen board is on the list.\n" : [...texts, notListed].join("\n"),
+    items: listFacts(all, "board", "id", "what", "isOpen", "advice", "unchangedKeys"),
+    json: { thefts },
+  };
 }
 
 /**

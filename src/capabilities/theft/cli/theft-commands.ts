@@ -3,7 +3,7 @@ import { type Command, Option } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
 import type { CommandSet } from "#cli/command-set.ts";
 import { nameParser } from "#cli/option-values.ts";
-import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { formatOption } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { assert } from "#lib/assert.ts";
@@ -31,9 +31,8 @@ export function theftCommands(finders: readonly HoldingFinder[]): CommandSet {
         if (!flags["stolen"]) return;
         const client = new ApiClient(fleet.api);
         await finishTheftRecord(client, board, finders);
-        const text = `\n${await describeThefts(client, board, "text")}${afterword}`;
-        if (flags["output"] === "json") io.err(text);
-        else io.out(text);
+        const text = `\n${(await describeThefts(client, board)).text}${afterword}`;
+        io.out(text);
       },
     }),
   };
@@ -46,8 +45,8 @@ function addCommands(program: Command, actions: CliActions, io: CliContext): voi
   addConnectionOptions(boards.command("stolen").description("show what stolen boards had, and what is left to replace"))
     .argument("[node]", "the board's name; all by default", nameParser("the name"))
     .addOption(formatOption())
-    .action(async (board: string | undefined, flags: AdministratorFiles & { output: OutputFormat }) =>
-      io.out(await describeThefts(await connect(flags), board, flags.output)),
+    .action(async (board: string | undefined, flags: AdministratorFiles) =>
+      io.show(await describeThefts(await connect(flags), board)),
     );
   addConnectionOptions(boards.command("dismiss").description("take items of a stolen board off the list"))
     .argument("<node>", "the board's name", nameParser("the name"))

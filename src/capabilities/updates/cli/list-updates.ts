@@ -1,7 +1,9 @@
 /** `bramble image updates` */
+
 import { controllerOf } from "#api/meta/owner.ts";
+import { listFacts } from "#cli/answer.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
-import { type OutputFormat, textTable } from "#cli/output.ts";
+import { textTable } from "#cli/output.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { UsageError } from "#lib/errors.ts";
 import { type ContainerUpdates, type ImageUpdate, imageUpdateResource } from "../contract/image-update.ts";
@@ -10,13 +12,12 @@ import { updatesAnnotation } from "../contract/update-settings.ts";
 
 export interface ListFlags {
   readonly check: boolean;
-  readonly output: OutputFormat;
 }
 
 const pollMs = 500;
 const pollsMax = 600;
 
-export async function listUpdates(session: ObjectSession, { check, output }: ListFlags): Promise<void> {
+export async function listUpdates(session: ObjectSession, { check }: ListFlags): Promise<void> {
   const { io, namespace } = session;
   const client = new ApiClient(session.api);
   const list = async () => {
@@ -36,10 +37,14 @@ export async function listUpdates(session: ObjectSession, { check, output }: Lis
     }
   }
   const workloads = states.map(describeWorkload);
-  if (output === "json") return io.verbatim.out(`${JSON.stringify(workloads, null, 2)}\n`);
-  if (states.length > 0) return io.out(formatUpdates(workloads));
   const where = namespace === undefined ? "" : ` in ${namespace} (-A shows all namespaces)`;
-  io.out(`No workload${where} asks for updates: annotate one, or its namespace, with ${updatesAnnotation}=notify.\n`);
+  const none = `No workload${where} asks for updates: annotate one, or its namespace, with ${updatesAnnotation}=notify.\n`;
+  const rows = workloads.flatMap(listRows);
+  await io.show({
+    text: states.length === 0 ? none : formatUpdates(workloads, rows),
+    items: listFacts(rows, "namespace", "workload", "container", "image", "mode", "newer", "state"),
+    json: workloads,
+  });
 }
 
 function describeWorkload(state: ImageUpdate) {
@@ -57,13 +62,25 @@ function describeWorkload(state: ImageUpdate) {
   };
 }
 
-function formatUpdates(workloads: readonly ReturnType<typeof describeWorkload>[]): string {
-  const rows = workloads.flatMap(({ namespace = "", workload, mode = "", isLooking, containers }) =>
-    containers.flatMap((container) => {
-      const start = [namespace, workload, container.name, (container.image ?? "").replace(/@.*/, ""), mode];
-      return listFindings(container, isLooking).map((cells) => [...start, ...cells]);
-    }),
-  );
+type Workload = ReturnType<typeof describeWorkload>;
+
+function listRows({ namespace = "", workload, mode = "", isLooking, containers }: Workload) {
+  return containers.flatMap((each) => {
+    const start = { namespace, workload, container: each.name, image: (each.image ?? "").replace(/@.*/, ""), mode };
+    return listFindings(each, isLooking).map((finding) => ({ ...start, ...finding }));
+  });
+}
+
+function formatUpdates(workloads: readonly Workload[], findings: ReturnType<typeof listRows>): string {
+  const rows = findings.map(({ namespace, workload, container, image, mode, newer, isUnknown, state }) => [
+    namespace,
+    workload,
+    container,
+    image,
+    mode,
+    newer ?? (isUnknown ? "?" : "-"),
+    state,
+  ]);
   const warnings = workloads.flatMap(({ workload, problem, containers, data }) => {
     const unkept = containers.some(({ newer }) => newer?.some(canBeTaken)) ? data?.unkept : undefined;
     return [problem, data?.undo, unkept].flatMap((text) => (text ? `${workload}: ${text}\n` : []));
@@ -76,10 +93,19 @@ function formatUpdates(workloads: readonly ReturnType<typeof describeWorkload>[]
   ].join("");
 }
 
-/** Returns the cells NEWER and STATE of a container's rows. */
-function listFindings({ newer = [], note, problem, problemSince }: ContainerUpdates, isLooking: boolean): string[][] {
-  const rows = newer.map((each) => [describeNewerImage(each), [each.state, each.message ?? []].flat().join(": ")]);
-  if (note !== undefined) rows.push(["-", note]);
-  if (problem !== undefined) rows.push(["?", `Unknown${problemSince ? ` since ${problemSince}` : ""}: ${problem}`]);
-  return rows.length > 0 ? rows : [["-", isLooking ? "Looking" : "Up to date"]];
+interface Finding {
+  readonly newer?: string;
+  readonly isUnknown?: true;
+  readonly state: string;
+}
+
+function listFindings({ newer = [], note, problem, problemSince }: ContainerUpdates, isLooking: boolean): Finding[] {
+  const rows: Finding[] = newer.map((each) => ({
+    newer: describeNewerImage(each),
+    state: [each.state, each.message ?? []].flat().join(": "),
+  }));
+  if (note !== undefined) rows.push({ state: note });
+  if (problem !== undefined)
+    rows.push({ isUnknown: true, state: `Unknown${problemSince ? ` since ${problemSince}` : ""}: ${problem}` });
+  return rows.length > 0 ? rows : [{ state: isLooking ? "Looking" : "Up to date" }];
 }

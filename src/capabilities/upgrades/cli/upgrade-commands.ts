@@ -13,7 +13,7 @@ import {
 } from "#cli/board-choice.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
 import { nameParser } from "#cli/option-values.ts";
-import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { formatOption } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { UsageError } from "#lib/errors.ts";
 import { untilAborted } from "#lib/until-aborted.ts";
@@ -24,7 +24,7 @@ import { FleetSession } from "./fleet-session.ts";
 import { type StartFlags, startUpgrade } from "./start-upgrade.ts";
 import { type TrustFlags, trustKeys } from "./trust-keys.ts";
 import type { UpgradeActions } from "./upgrade-actions.ts";
-import { followUpgrade, formatStatusJson, formatStatusText, hasSettled, requireSuccess } from "./upgrade-status.ts";
+import { describeUpgrade, followUpgrade, hasSettled, requireSuccess } from "./upgrade-status.ts";
 
 interface SteerFlags extends AdministratorFiles, OverrideFlags {
   readonly wait?: boolean;
@@ -84,10 +84,10 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
   command("status", "show the progress of the upgrade")
     .addOption(formatOption())
     .option("--wait", "wait until it has ended; fails if it is refused or stopped")
-    .action(async (flags: SteerFlags & { readonly output: OutputFormat }) => {
+    .action(async (flags: SteerFlags) => {
       const { session, found } = await requireCurrentUpgrade(flags);
       const shown = flags.wait ? await session.follow(upgradeResource, found, hasSettled) : found;
-      io.out(flags.output === "json" ? formatStatusJson(shown) : formatStatusText(shown));
+      await io.show(describeUpgrade(shown));
       if (flags.wait) requireSuccess(shown);
     });
   command("pause", "pause the upgrade: no more boards start upgrading").action(

@@ -1,5 +1,6 @@
 /** Shows an upgrade's progress, once or continuously. */
 
+import { type Answer, listFacts } from "#cli/answer.ts";
 import { textTable } from "#cli/output.ts";
 import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
@@ -7,13 +8,19 @@ import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
 import { formatDoneCount, type UpgradeBoard, upgradeRemedy } from "../contract/upgrade-status.ts";
 import { createChangePrinter, type FleetSession } from "./fleet-session.ts";
 
-export function formatStatusJson({ spec: { version, target, policy }, status }: Upgrade): string {
+export function describeUpgrade(upgrade: Upgrade): Answer {
+  const { spec, status } = upgrade;
+  const { version, target, policy } = spec;
   const { phase = "Checking", message, approval } = status;
   const boards = (status.boards ?? []).map(({ step: _step, order: _order, ...board }) => board);
-  return `${JSON.stringify({ version, target, policy, phase, message, approval, boards }, undefined, 2)}\n`;
+  return {
+    text: formatStatusText(upgrade),
+    items: listFacts(boards, "name", "stage", "from", "state", "message"),
+    json: { version, target, policy, phase, message, approval, boards },
+  };
 }
 
-export function formatStatusText({ spec, status }: Upgrade): string {
+function formatStatusText({ spec, status }: Upgrade): string {
   const { phase = "Checking", message = "", boards = [] } = status;
   const head = `Upgrade of the ${spec.target} to ${toOneLine(spec.version)}: ${phase}, ${formatDoneCount(status)} boards done`;
   const lines = [head, toOneLine(message), upgradeRemedy(status) ?? ""].filter(Boolean);

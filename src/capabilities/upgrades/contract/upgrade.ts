@@ -11,7 +11,7 @@ import { imageLayerSchema } from "#capabilities/images/contract/loaded-image.ts"
 import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { checkName, signedTextBytesMax, upgradeName, upgradeTargets } from "./orders.ts";
-import { formatDoneCount, upgradeStatusSchema } from "./upgrade-status.ts";
+import { countDoneBoards, formatDoneCount, upgradeStatusSchema } from "./upgrade-status.ts";
 
 const prefix = definitionPrefix.bramble;
 
@@ -92,7 +92,15 @@ export const upgradeResource: Resource<Upgrade> = defineResource<Upgrade>({
     { name: "Version", description: "Of the release.", cell: ({ spec }) => spec.version },
     { name: "Target", description: "The program or the system.", cell: ({ spec }) => spec.target },
     { name: "Phase", description: "How far it is.", cell: ({ status }) => status.phase ?? "Checking" },
-    { name: "Done", description: "Boards that have finished.", cell: ({ status }) => formatDoneCount(status) },
+    {
+      name: "Done",
+      description: "Boards that have finished.",
+      cell: ({ status }) => formatDoneCount(status),
+      values: {
+        Done: ({ status }) => countDoneBoards(status).done,
+        Boards: ({ status }) => countDoneBoards(status).total,
+      },
+    },
     ageColumn,
     { name: "Message", description: "What it waits for.", cell: ({ status }) => status.message ?? "" },
   ],

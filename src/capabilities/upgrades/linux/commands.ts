@@ -35,7 +35,10 @@ export function upgradeCommands(uploadFile: UploadFile): CommandSet<UpgradeActio
       },
       statusSection: ({ upgrade }) =>
         upgrade !== undefined && upgrade.done < upgrade.total
-          ? `Upgrade to ${toOneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
+          ? {
+              text: `Upgrade to ${toOneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`,
+              about: { upgrade },
+            }
           : undefined,
     }),
   };

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import type { CliContext } from "#cli/cli-actions.ts";
 import { type Flags, namespacedCommand, type Open } from "#cli/objects/object-options.ts";
-import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { formatOption } from "#cli/output.ts";
 import type { FilesSession } from "./run-files-commands.ts";
 import type { VolumeActions } from "./volume-actions.ts";
 
@@ -28,7 +28,7 @@ export function addFilesCommands(volume: Command, open: Open, actions: VolumeAct
     .argument("[path]", "from the top of the claim", "/")
     .option("--after <name>", "go on after this name, in a folder with many entries")
     .addOption(formatOption())
-    .action((claim: string, path: string, flags: Flags & { readonly after?: string; readonly output: OutputFormat }) =>
+    .action((claim: string, path: string, flags: Flags & { readonly after?: string }) =>
       run(claim, flags, (code, on) => code.listFiles(on, path, flags)),
     );
   add("get", "copy a file to this machine")
@@ -54,6 +54,7 @@ export function addFilesCommands(volume: Command, open: Open, actions: VolumeAct
   add("trash", "show the files that were removed or replaced")
     .option("--empty", "remove them permanently", false)
     .option("--yes", "do not ask", false)
+    .addOption(formatOption().conflicts("empty"))
     .action((claim: string, flags: Flags & { readonly empty: boolean; readonly yes: boolean }) =>
       run(claim, flags, (code, on) => (flags.empty ? code.emptyTrash(on, flags.yes) : code.listTrash(on))),
     );

@@ -1,10 +1,12 @@
 /** Lists and finds the directories that are in the boards' trash, or that belong to no volume. */
+
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { shortDuration } from "#api/printing.ts";
 import { askEveryMs, list } from "#api/typed-requests.ts";
 import { boardLabel, localVolumeFinalizer } from "#api/volume-names.ts";
+import { type Answer, listFacts, toIsoTime } from "#cli/answer.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { textTable } from "#cli/output.ts";
 import { ApiClient } from "#client/api-client.ts";
@@ -175,6 +177,25 @@ export function findStray(strays: readonly OnBoard[], id: string): OnBoard {
 
 const heads = ["ID", "NAMESPACE", "CLAIM", "BOARD", "SIZE"];
 
+const directoryFacts = {
+  id: ({ id }) => id,
+  namespace: ({ origin }) => origin?.namespace,
+  claim: ({ origin }) => origin?.claim,
+  isCopy: ({ isCopy }) => isCopy === true,
+  isUsed: ({ isUsed }) => isUsed === true,
+} satisfies Record<string, (directory: OnBoard) => unknown>;
+
+export function describeTrash(trash: readonly OnBoard<Trashed>[], nowMs: number): Answer {
+  return {
+    text: trash.length === 0 ? "The trash is empty.\n" : formatTrashTable(trash, nowMs),
+    items: listFacts(trash, directoryFacts, "board", "isOnline", "bytes", "keepMs", {
+      time: ({ timeMs }) => toIsoTime(timeMs),
+      application: ({ origin }) => findApplicationOfOrigin(origin),
+      why: trashReasonText,
+    }),
+  };
+}
+
 export function formatTrashTable(trash: readonly OnBoard<Trashed>[], nowMs: number): string {
   const rows = trash.map((entry) => {
     const { timeMs, keepMs } = entry;
@@ -185,9 +206,13 @@ export function formatTrashTable(trash: readonly OnBoard<Trashed>[], nowMs: numb
   return textTable([[...heads, "AGE", "KEPT FOR", "APPLICATION", "WHY"], ...rows]);
 }
 
-export function formatStraysTable(strays: readonly OnBoard[]): string {
+export function describeStrays(strays: readonly OnBoard[]): Answer {
   const pathOf = ({ disk, name }: LooseDirectory) => toOneLine(disk === undefined ? name : `${disk}/${name}`, 400);
-  return textTable([[...heads, "VOLUME"], ...strays.map((stray) => [...directoryTableCells(stray), pathOf(stray)])]);
+  const rows = strays.map((stray) => [...directoryTableCells(stray), pathOf(stray)]);
+  return {
+    text: strays.length === 0 ? "No board has a stray directory.\n" : textTable([[...heads, "VOLUME"], ...rows]),
+    items: listFacts(strays, directoryFacts, "board", "isOnline", "bytes", "disk", "name"),
+  };
 }
 
 function directoryTableCells({ id, name, origin, isCopy, isUsed, board, isOnline, bytes }: OnBoard): string[] {

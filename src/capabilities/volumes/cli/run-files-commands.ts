@@ -7,11 +7,12 @@ import { shortDuration } from "#api/printing.ts";
 import { findObject } from "#api/requests/plain-objects.ts";
 import { findApplication } from "#api/rules/applications/read-applications.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { listFacts, toIsoTime } from "#cli/answer.ts";
 import type { CliContext } from "#cli/cli-actions.ts";
 import { chooseOnlyClaim } from "#cli/objects/application-claim.ts";
 import type { Flags } from "#cli/objects/object-options.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
-import { type OutputFormat, textTable } from "#cli/output.ts";
+import { textTable } from "#cli/output.ts";
 import { ProgressBar } from "#cli/progress-bar.ts";
 import { byteText } from "#lib/byte-text.ts";
 import { hasErrorCode, UsageError } from "#lib/errors.ts";
@@ -55,12 +56,13 @@ export async function openFilesSession(
 export async function listFiles(
   { files, io }: FilesSession,
   path: string,
-  { after, output }: { readonly after?: string; readonly output: OutputFormat },
+  { after }: { readonly after?: string },
 ): Promise<void> {
   const { entry, entries, more } = await files.list(path, after);
-  const shown = entry.kind === "folder" ? entries : [entry];
-  if (output === "json") return io.out(`${JSON.stringify({ entries: shown, more }, undefined, 2)}\n`);
-  if (shown.length === 0) return io.err(after === undefined ? "The folder is empty.\n" : "No entries follow.\n");
+  const shown = (entry.kind === "folder" ? entries : [entry]).map((each) => ({
+    ...each,
+    modified: toIsoTime(each.modifiedMs),
+  }));
   const rows = shown.map((each) => [
     each.mode.toString(8).padStart(4, "0"),
     `${each.uid}:${each.gid}`,
@@ -68,7 +70,12 @@ export async function listFiles(
     formatAge(each.modifiedMs, io),
     formatName(each),
   ]);
-  io.out(textTable([["MODE", "OWNER", "SIZE", "AGE", "NAME"], ...rows]));
+  await io.show({
+    text: textTable([["MODE", "OWNER", "SIZE", "AGE", "NAME"], ...rows]),
+    ifEmpty: after === undefined ? "The folder is empty.\n" : "No entries follow.\n",
+    items: listFacts(shown, "name", "kind", "target", "mode", "uid", "gid", "bytes", "modified"),
+    json: { entries: shown, more },
+  });
   if (more > 0) io.err(`${more} more follow: add --after=${quote(shown.at(-1)?.name ?? "")}\n`);
 }
 
@@ -144,7 +151,8 @@ export async function restoreFile(on: FilesSession, idOrPath: string): Promise<v
 }
 
 export async function listTrash({ files, io }: FilesSession): Promise<void> {
-  const rows = (await files.listTrash()).map(({ id, path, kind, bytes, isReplaced, timeMs, keepMs }) => [
+  const entries = await files.listTrash();
+  const rows = entries.map(({ id, path, kind, bytes, isReplaced, timeMs, keepMs }) => [
     id,
     bytes === undefined ? "-" : byteText(bytes),
     formatAge(timeMs, io),
@@ -153,7 +161,19 @@ export async function listTrash({ files, io }: FilesSession): Promise<void> {
     kind === "folder" ? `${path}/` : path,
   ]);
   const heads = ["ID", "SIZE", "AGE", "KEPT FOR", "WHY", "PATH"];
-  io.out(rows.length === 0 ? `The trash has no files of ${files.claim.name}.\n` : textTable([heads, ...rows]));
+  await io.show({
+    text: rows.length === 0 ? `The trash has no files of ${files.claim.name}.\n` : textTable([heads, ...rows]),
+    items: listFacts(
+      entries,
+      "id",
+      "path",
+      "kind",
+      "bytes",
+      { time: ({ timeMs }) => toIsoTime(timeMs) },
+      "keepMs",
+      "isReplaced",
+    ),
+  });
 }
 
 export async function emptyTrash({ files, io }: FilesSession, isConfirmed: boolean): Promise<void> {

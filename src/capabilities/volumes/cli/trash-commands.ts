@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { parseApplications } from "#cli/objects/application-words.ts";
 import { type Flags, namespacedCommand, type Open } from "#cli/objects/object-options.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { formatOption } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { UsageError } from "#lib/errors.ts";
 import { forceText } from "../contract/claim-pods.ts";
@@ -13,10 +14,10 @@ import { type ClaimFlags, createClaimFromDirectory } from "./claim-directory.ts"
 import { discardStray, type EmptyFlags, emptyTrash } from "./discard-directories.ts";
 import { keepOwnDirectory } from "./keep-own-directory.ts";
 import {
+  describeStrays,
+  describeTrash,
   findInTrash,
   findStray,
-  formatStraysTable,
-  formatTrashTable,
   readStrays,
   readTrash,
   waitUntilTrashed,
@@ -30,15 +31,15 @@ export function addTrashCommands(
   recoveries: ApplicationRecoveries<ObjectSession>,
 ): void {
   const trash = volume.command("trash").description("the data of deleted claims, which boards keep for a while");
-  withNamespaceFilter(trash.command("list").description("show the trash of all boards")).action(
-    async (flags: Flags) => {
+  withNamespaceFilter(trash.command("list").description("show the trash of all boards"))
+    .addOption(formatOption())
+    .action(async (flags: Flags) => {
       const session = await open(flags);
       const entries = (await readTrash(session)).filter(
         ({ origin }) => flags.namespace === undefined || origin?.namespace === flags.namespace,
       );
-      session.io.out(entries.length === 0 ? "The trash is empty.\n" : formatTrashTable(entries, session.io.nowMs()));
-    },
-  );
+      await session.io.show(describeTrash(entries, session.io.nowMs()));
+    });
   claimCreationCommand(
     trash
       .command("restore")
@@ -68,13 +69,12 @@ export function addTrashCommands(
     .option("--yes", "do not ask", false)
     .action(async (ids: string[], flags: Flags & EmptyFlags) => emptyTrash(await open(flags), ids, flags));
 
-  addConnectionOptions(volume.command("strays").description("show the directories that belong to no volume")).action(
-    async (flags: Flags) => {
+  addConnectionOptions(volume.command("strays").description("show the directories that belong to no volume"))
+    .addOption(formatOption())
+    .action(async (flags: Flags) => {
       const session = await open(flags);
-      const strays = await readStrays(session);
-      session.io.out(strays.length === 0 ? "No board has a stray directory.\n" : formatStraysTable(strays));
-    },
-  );
+      await session.io.show(describeStrays(await readStrays(session)));
+    });
   claimCreationCommand(volume.command("adopt").description("create a claim for a stray directory"))
     .argument("<id>", "from `bramble volume strays`, or from the condition of a claim whose data is behind")
     .action(async (id: string, flags: Flags & ClaimFlags) => {

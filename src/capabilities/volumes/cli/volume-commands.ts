@@ -1,24 +1,26 @@
 /** Registers `bramble volume`. */
 
 import type { Command } from "commander";
+import { joinAnswers } from "#cli/answer.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
 import { acceptApplicationAsClaim } from "#cli/objects/application-claim.ts";
 import { type Flags, namespacedCommand, sessionOpener } from "#cli/objects/object-options.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { selectOverview, withNamespaceFallback } from "#cli/objects/with-share.ts";
+import { formatOption } from "#cli/output.ts";
 import { formatMegabytes } from "#lib/byte-text.ts";
 import { UsageError } from "#lib/errors.ts";
 import type { ArchiveRequest, TransferArchive } from "../contract/archive-transfer.ts";
 import { forceText } from "../contract/claim-pods.ts";
 import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";
 import { readOverview } from "../contract/volume-requests.ts";
-import { formatDataLossTable } from "./claim-losses.ts";
+import { describeDataLosses } from "./claim-losses.ts";
 import { restoreVolume, saveVolume } from "./copy-volume.ts";
 import { addFilesCommands } from "./files-commands.ts";
 import { type MoveFlags, moveVolume } from "./move-claims.ts";
 import { followClaimOperation, type OperationFlags } from "./operation-command.ts";
 import { findBoardWithNewerBackup, type PromoteFlags, promoteCopy } from "./promote-copy.ts";
-import { formatRetainedVolumes } from "./retained-volumes.ts";
+import { describeRetainedVolumes } from "./retained-volumes.ts";
 import { addTrashCommands } from "./trash-commands.ts";
 import { verifyCopies } from "./verify-copies.ts";
 import type { VolumeActions } from "./volume-actions.ts";
@@ -45,16 +47,18 @@ export function addVolumeCommands(
       .aliases(["ls", "list"])
       .description("show the copies and backups of claims and hostPaths, and what is lost with their boards"),
     true,
-  ).action(async (flags: Flags) => {
-    const session = await openShare(flags);
-    // The whole fleet is the default here, and -A overrides -n, as in `get`.
-    const { namespace: _, ...everywhere } = flags;
-    const place: Flags = flags.allNamespaces === true ? everywhere : flags;
-    const shown = selectOverview(await readOverview(session), place, io);
-    io.out(formatDataLossTable(shown) ?? "No claim has a volume on a board.\n");
-    const retained = await formatRetainedVolumes(session, place.namespace);
-    if (retained !== undefined) io.out(`\n${retained}`);
-  });
+  )
+    .addOption(formatOption("retained"))
+    .action(async (flags: Flags) => {
+      const session = await openShare(flags);
+      // The whole fleet is the default here, and -A overrides -n, as in `get`.
+      const { namespace: _, ...everywhere } = flags;
+      const place: Flags = flags.allNamespaces === true ? everywhere : flags;
+      const shown = selectOverview(await readOverview(session), place, io);
+      const { text, items } = describeDataLosses(shown);
+      const retained = await describeRetainedVolumes(session, place.namespace);
+      await io.show(joinAnswers([{ text: text || "No claim has a volume on a board.\n", items }, retained]));
+    });
   namespacedCommand(volume.command("verify").description("compare a claim's copies with its volume, and repair them"))
     .argument("<claim>", "its name, or app/NAME")
     .action(async (claim: string, flags: Flags) => verifyCopies(await openShare(flags), claim));

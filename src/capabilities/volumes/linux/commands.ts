@@ -3,7 +3,7 @@
 import { Option } from "commander";
 import type { CommandSet } from "#cli/command-set.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
-import { formatDataLossTable } from "../cli/claim-losses.ts";
+import { describeDataLosses } from "../cli/claim-losses.ts";
 import { addDrainCommand } from "../cli/drain-command.ts";
 import { deleteOwnClaims, moveClaimsBeforeRemoval } from "../cli/take-claims-along.ts";
 import type { VolumeActions } from "../cli/volume-actions.ts";
@@ -48,7 +48,10 @@ export function volumeCommands(
         if (!keepsClaims(flags)) await deleteOwnClaims(fleet, board, io);
       },
       beforeDeletion: warnBeforeDeletingObjects,
-      statusSection: formatDataLossTable,
+      statusSection(overview) {
+        const { text, items } = describeDataLosses(overview);
+        return { text, tables: { data: items } };
+      },
     }),
   };
 }

@@ -3,11 +3,13 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { CliActions, CliContext } from "#cli/cli-actions.ts";
 import { refuseCommand } from "#cli/mistyped-commands.ts";
+import { givesVerdict } from "#cli/objects/exit-code.ts";
 import { addLogFilterOptions } from "#cli/objects/log-filter-options.ts";
 import { dryRunOption, sessionOpener } from "#cli/objects/object-options.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { parseWholeNumber } from "#cli/objects/object-values.ts";
 import { nameParser, pastTimeParser } from "#cli/option-values.ts";
+import { formatOption } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import type { ProjectChoice } from "./find-project.ts";
@@ -49,13 +51,15 @@ function addUpCommand(compose: Command, act: Act): void {
 }
 
 function addListingCommands(compose: Command, act: Act): void {
-  const formatOption = () => new Option("--format <format>", "the form of the output").choices(["table", "json"]);
+  const dockerFormatOption = () =>
+    new Option("--format <format>", "the form of the output, as in Docker Compose").choices(["table", "json"]);
   addConnectionOptions(compose.command("ls").description("list the projects"))
     .option("-n, --namespace <namespace>", "only the projects of this namespace")
     .option("-a, --all", "also stopped projects, and those of which only data is left")
     .option("-q, --quiet", "only the names")
     .option("--filter <name=text>", "only projects whose names contain the text", filterParser("name"))
-    .addOption(formatOption())
+    .addOption(dockerFormatOption())
+    .addOption(formatOption().conflicts(["format", "quiet", "services"]))
     .action(act(async (session, flags) => (await import("./list-services.ts")).printProjects(session, flags)));
   addServicesCommand(compose, "ps", "list the containers of a project")
     .option("-a, --all", "also the services that are stopped or have ended")
@@ -63,7 +67,8 @@ function addListingCommands(compose: Command, act: Act): void {
     .option("--services", "only the names of the services")
     .addOption(new Option("--status <state>", "only in this state").choices(states))
     .option("--filter <status=state>", "the same as --status", filterParser("status"))
-    .addOption(formatOption())
+    .addOption(dockerFormatOption())
+    .addOption(formatOption().conflicts(["format", "quiet", "services"]))
     .action(act(async (...given) => (await import("./list-services.ts")).printContainers(...given)));
 }
 
@@ -141,11 +146,11 @@ function addChoiceOptions(command: Command, file = "-f, --file", namespace = "-n
 
 function addWaitOptions(command: Command): Command {
   return command
-    .option("--wait", "wait until the services run and are healthy")
+    .addOption(new Option("--wait", "wait until the services run and are healthy").implies({ [givesVerdict]: true }))
     .addOption(
       new Option("--wait-timeout <seconds>", "give up waiting after this long")
         .argParser(parseWholeNumber)
-        .implies({ wait: true }),
+        .implies({ wait: true, [givesVerdict]: true }),
     );
 }
 

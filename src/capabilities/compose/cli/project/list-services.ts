@@ -14,6 +14,7 @@ import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import { findProjectOf, readStoredRevisions } from "#capabilities/rollouts/contract/history/read-history.ts";
 import { findRevisionOfVersion } from "#capabilities/rollouts/contract/pins/choose-revisions.ts";
 import { projectVersionOf } from "#capabilities/rollouts/contract/projects/board-copies.ts";
+import { listFacts } from "#cli/answer.ts";
 import { readOverview } from "#cli/objects/get-applications.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
@@ -54,7 +55,16 @@ export async function printProjects(session: ObjectSession, flags: ListFlags): P
       rows.map(({ Name }) => Name),
     );
   else if (flags.format === "json") session.io.verbatim.out(`${JSON.stringify(rows)}\n`);
-  else session.io.out(textTable([["NAME", "NAMESPACE", "STATUS", "CONFIG FILES"], ...rows.map(Object.values)]));
+  else
+    await session.io.show({
+      text: textTable([["NAME", "NAMESPACE", "STATUS", "CONFIG FILES"], ...rows.map(Object.values)]),
+      items: listFacts(projects, "name", "namespace", {
+        running: (project) => countContainers(project, "running"),
+        starting: (project) => countContainers(project, "starting"),
+        exited: (project) => countContainers(project, "exited"),
+        configFiles: (project) => describeProject(project).ConfigFiles,
+      }),
+    });
 }
 
 const projectStates = {
@@ -65,13 +75,17 @@ const projectStates = {
   failed: "exited",
 };
 
+function countContainers({ objects }: LiveProject, state: string): number {
+  const workloads = parseWorkloads(objects).filter(({ object }) => projectStates[readWorkloadState(object)] === state);
+  return workloads.flatMap(({ containers }) => containers).length;
+}
+
 /** The keys of this row, and those of a container's, are the keys of Docker Compose's JSON. */
-function describeProject({ name, namespace, key, objects }: LiveProject) {
+function describeProject(project: LiveProject) {
+  const { name, namespace, key, objects } = project;
   const workloads = parseWorkloads(objects);
-  const byState = Map.groupBy(workloads, (workload) => projectStates[readWorkloadState(workload.object)]);
-  const counts = [...byState].map(
-    ([state, some]) => `${state}(${some.flatMap(({ containers }) => containers).length})`,
-  );
+  const states = new Set(workloads.map(({ object }) => projectStates[readWorkloadState(object)]));
+  const counts = Array.from(states, (state) => `${state}(${countContainers(project, state)})`);
   const source = workloads[0]?.object.metadata.annotations?.[sourceAnnotation];
   return {
     Name: name,
@@ -120,12 +134,35 @@ export async function printContainers(
     );
   else if (flags.format === "json") io.verbatim.out(rows.map((row) => `${JSON.stringify(row)}\n`).join(""));
   else
-    io.out(
-      textTable([
+    await io.show({
+      text: textTable([
         columns.map((column) => column.toUpperCase()),
         ...rows.map((row) => columns.map((column) => `${row[column] ?? ""}`)),
       ]),
-    );
+      items: listContainerFacts(rows, pods),
+    });
+}
+
+type ContainerRow = ReturnType<typeof describeContainers>[number] & { readonly Revision: number | undefined };
+
+function listContainerFacts(rows: readonly ContainerRow[], pods: readonly Pod[]) {
+  const byName = new Map(pods.map((pod) => [pod.metadata.name, pod.status.containerStatuses]));
+  const findStatus = ({ Name, Service, State }: ContainerRow) =>
+    State === "unknown" ? undefined : byName.get(Name)?.find(({ name }) => name === Service);
+  return listFacts(rows, {
+    name: ({ Name }) => Name || undefined,
+    image: ({ Image }) => Image,
+    service: ({ Service }) => Service,
+    state: ({ State }) => State,
+    status: ({ Status }) => Status,
+    isReady: (row) => findStatus(row)?.ready,
+    startedAt: (row) => findStatus(row)?.state?.running?.startedAt,
+    exitCode: (row) => findStatus(row)?.state?.terminated?.exitCode,
+    board: ({ Board }) => Board || undefined,
+    revision: ({ Revision }) => Revision,
+    pinnedSince: ({ PinnedSince }) => PinnedSince,
+    ports: ({ Ports }) => Ports,
+  });
 }
 
 /** Returns the revision that each pod's board runs, by the names of the pods of global services. */

@@ -20,9 +20,9 @@ import type { LeftBehind } from "#capabilities/rollouts/contract/left-behind.ts"
 import { partsOf, serviceOfPod } from "#capabilities/rollouts/contract/projects/board-copies.ts";
 import { copyMark } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { isUnproven } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { RolloutError } from "#cli/objects/exit-code.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
-import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { findRemainingBoards, type RemainingBoards } from "./remaining-boards.ts";
 
@@ -35,7 +35,7 @@ export interface Awaited extends RemainingBoards {
 
 /**
  * Returns a function that takes one look, and lists what is not ready; undefined if the workload has no Project. That
- * function throws `UsageError` if the revision fails, or is undone.
+ * function throws `RolloutError` if the revision fails, or is undone.
  */
 export async function createProjectWait(
   session: ObjectSession,
@@ -60,10 +60,10 @@ export async function createProjectWait(
   ];
   return async () => {
     const project = await findProjectOf(send, workload);
-    if (project === undefined) throw new UsageError(`${name} was deleted meanwhile`);
+    if (project === undefined) throw new RolloutError(`${name} was deleted meanwhile`);
     const [undo] = rollbackWarnings(project);
     hasEarlierUndo &&= undo !== undefined;
-    if (undo !== undefined && !hasEarlierUndo) throw new UsageError(`${name} has failed: ${undo}; ${logAdvice}`);
+    if (undo !== undefined && !hasEarlierUndo) throw new RolloutError(`${name} has failed: ${undo}; ${logAdvice}`);
     const view = await readView(project);
     if (view.isPending) return waitFor(view.unapplied.length > 0 ? describeIncompleteApply(view.unapplied) : undefined);
     if (view.set === undefined) return [];
@@ -79,7 +79,8 @@ export async function createProjectWait(
     if (crashing !== undefined) throw describeCrash(crashing.spec.containers[0]?.name);
     const message = toOneLine(status?.message ?? "");
     // The undo may follow a moment later.
-    if (status?.phase === "Stopped" && wasStopped) throw new UsageError(`${name} has failed: ${message}; ${logAdvice}`);
+    if (status?.phase === "Stopped" && wasStopped)
+      throw new RolloutError(`${name} has failed: ${message}; ${logAdvice}`);
     wasStopped = status?.phase === "Stopped";
     if (wasStopped) return waitFor();
     const advice = `see \`bramble rollout status -n ${project.metadata.namespace} app/${name}\``;
@@ -113,6 +114,6 @@ function isCrashing(pod: Pod): boolean {
   return !isUnchanged && !isTerminating(pod) && podStatusText(pod) === "CrashLoopBackOff";
 }
 
-function describeCrash(service: string | undefined): UsageError {
-  return new UsageError(`${service} has failed: see \`bramble compose logs ${service}\``);
+function describeCrash(service: string | undefined): RolloutError {
+  return new RolloutError(`${service} has failed: see \`bramble compose logs ${service}\``);
 }

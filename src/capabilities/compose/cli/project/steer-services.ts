@@ -14,8 +14,8 @@ import { failedLogsCommand } from "#capabilities/rollouts/contract/failure-text.
 import { readRolloutStatus } from "#capabilities/rollouts/contract/history/read-history.ts";
 import { type LeftBehind, summarizeLeftBehind } from "#capabilities/rollouts/contract/left-behind.ts";
 import { isUnproven } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { RolloutError } from "#cli/objects/exit-code.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
-import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { poll } from "#lib/poll.ts";
 import { annotationItems } from "../../contract/annotations.ts";
@@ -182,7 +182,7 @@ async function startService(session: ObjectSession, workload: DataWorkload, isNa
 
 /**
  * With `--wait`, waits until each workload is ready or has completed, except on boards that were left behind. Throws
- * `UsageError` if one fails, or is undone.
+ * `RolloutError` if one fails, or is undone.
  */
 export async function waitUntilReady(
   session: ObjectSession,
@@ -218,7 +218,7 @@ export async function waitUntilReady(
     }
     const awaited = starting.find(({ restIsDone }) => !restIsDone);
     if (awaited !== undefined && isLate())
-      throw new UsageError(`${awaited.service} is not ready after ${waitTimeout} s: see \`bramble compose ps\``);
+      throw new RolloutError(`${awaited.service} is not ready after ${waitTimeout} s: see \`bramble compose ps\``);
     if (awaited !== undefined) awaitedMs = io.nowMs();
     return (
       awaited === undefined && (starting.length === 0 || isLate() || io.nowMs() - awaitedMs >= remainingMs) && starting
@@ -242,11 +242,11 @@ async function listWaitsForPerson(session: ObjectSession, live: readonly DataWor
 function requireNoFailure(workload: DataWorkload, earlierUndos: readonly string[]): void {
   const undo = rollbackWarnings(workload.object).find((text) => !earlierUndos.includes(text));
   if (undo !== undefined)
-    throw new UsageError(`${workload.service} has failed: ${undo}; see \`${findLogsCommand(workload, true)}\``);
+    throw new RolloutError(`${workload.service} has failed: ${undo}; see \`${findLogsCommand(workload, true)}\``);
   if (readWorkloadState(workload.object) === "failed") throw serviceFailedError(workload);
 }
 
-/** Throws `UsageError` if a pod keeps crashing on a board that is not excused. */
+/** Throws `RolloutError` if a pod keeps crashing on a board that is not excused. */
 async function readStartingServices(session: ObjectSession, live: readonly DataWorkload[]) {
   const starting = live.filter(({ object }) => readWorkloadState(object) === "starting");
   const pods = await listPods(session, starting);
@@ -291,9 +291,9 @@ function describeWaits(workload: DataWorkload): readonly string[] {
   return states.length === 0 ? [] : [`Waiting for ${workload.service}: it starts once ${states.join(", and ")}\n`];
 }
 
-function serviceFailedError(workload: DataWorkload): UsageError {
+function serviceFailedError(workload: DataWorkload): RolloutError {
   const command = findLogsCommand(workload, wantsSafeRollouts(workload.object));
-  return new UsageError(`${workload.service} has failed: see \`${command}\``);
+  return new RolloutError(`${workload.service} has failed: see \`${command}\``);
 }
 
 /** After an undo, `compose logs` would show the good pods. */

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import type { UplinkRecord } from "#protocol/telemetry/node-telemetry.ts";
 import { addToMonthlyUse, noBytes, noPayload, noWireBytes, splitBytesByPurpose, totalBytes } from "./plan.ts";
 
 const payload = { registry: 500, otherSite: 100, upload: 40, telemetry: 10, streams: 70 };
@@ -30,5 +31,25 @@ it.each([
   ["1970-01", "2026-12-01T00:00:00Z", "2026-12", 3],
 ])("the count of %s at %s is that of %s", (month, now, next, images) => {
   const use = addToMonthlyUse({ month, bytes: { ...noBytes, images: 2 } }, { ...noBytes, images: 1 }, Date.parse(now));
-  expect(use).toEqual({ month: next, bytes: { ...noBytes, images } });
+  expect(use).toMatchObject({ month: next, bytes: { ...noBytes, images } });
+});
+
+it.each([
+  ["a new month", ["2026-12", "2027-01"], { "2026-12": 1, "2027-01": 1 }],
+  ["a clock that goes back", ["2026-12", "2027-01", "2026-12", "2027-01"], { "2026-12": 2, "2027-01": 2 }],
+  ["a wrong year", ["2026-12", "2027-01", "2031-05", "2027-01"], { "2026-12": 1, "2027-01": 2, "2031-05": 1 }],
+  ["an unset clock", ["1970-01", "2027-01", "1970-01"], { "2027-01": 3 }],
+  [
+    "many months",
+    ["2027-01", "2027-02", "2027-03", "2027-04", "2027-05"],
+    { "2027-02": 1, "2027-03": 1, "2027-04": 1, "2027-05": 1 },
+  ],
+])("the last months keep their counts through %s", (_, months, counts) => {
+  const { otherMonths = [], ...current } = months.reduce<UplinkRecord>(
+    (record, month) => addToMonthlyUse(record, { ...noBytes, images: 1 }, Date.parse(`${month}-15`)),
+    { month: "", bytes: noBytes },
+  );
+  expect(Object.fromEntries([current, ...otherMonths].map(({ month, bytes }) => [month, bytes.images]))).toEqual(
+    counts,
+  );
 });

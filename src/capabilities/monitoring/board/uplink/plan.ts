@@ -1,5 +1,5 @@
 /** Divides the bytes that have crossed a board's uplink among their purposes. Pure. */
-import type { UplinkUse } from "#protocol/telemetry/node-telemetry.ts";
+import type { UplinkRecord, UplinkUse } from "#protocol/telemetry/node-telemetry.ts";
 
 export type UplinkBytes = UplinkUse["bytes"];
 
@@ -53,15 +53,33 @@ export function totalBytes(bytes: UplinkBytes): number {
 /** An earlier date means that the clock has not been set yet. */
 const earliestMonth = "2025";
 
-/** Adds bytes to the month's total, which starts at 0. Bytes from before the clock was set go to the new month. */
-export function addToMonthlyUse(use: UplinkUse, more: UplinkBytes, nowMs: number, moreSavedBytes = 0): UplinkUse {
-  const { month } = use;
-  const now = new Date(nowMs).toISOString().slice(0, 7);
-  const isOther = now !== month && now > earliestMonth;
-  const { bytes: before, savedBytes = 0 } = isOther && month > earliestMonth ? { bytes: noBytes } : use;
+/** More than the last month, so that a clock that is wrong for a while does not push that one out. */
+const otherMonthsMax = 3;
+
+/** Sets the count aside if another month has begun, and goes on with that month's. */
+function turnToMonth(record: UplinkRecord, now: string): UplinkRecord {
+  const { otherMonths = [], ...current } = record;
+  if (now === current.month) return record;
+  // Bytes from before the clock was set go to the new month.
+  if (current.month < earliestMonth) return { ...record, month: now };
+  if (now < earliestMonth) return record;
+  return {
+    ...(otherMonths.find(({ month }) => month === now) ?? { month: now, bytes: noBytes }),
+    otherMonths: [current, ...otherMonths.filter(({ month }) => month !== now)].slice(0, otherMonthsMax),
+  };
+}
+
+/** Adds bytes to the month's total, which starts at 0. */
+export function addToMonthlyUse(
+  record: UplinkRecord,
+  more: UplinkBytes,
+  nowMs: number,
+  moreSavedBytes = 0,
+): UplinkRecord {
+  const { bytes: before, savedBytes = 0, ...rest } = turnToMonth(record, new Date(nowMs).toISOString().slice(0, 7));
   const sum = (purpose: keyof UplinkBytes) => (before[purpose] ?? 0) + (more[purpose] ?? 0);
   return {
-    month: isOther || month === "" ? now : month,
+    ...rest,
     bytes: {
       images: sum("images"),
       fleet: sum("fleet"),

@@ -1,8 +1,9 @@
 /** `bramble values show`: lists the values that are set, or those that one board runs, and says which changes wait for what. */
 
+import { type Answer, listFacts } from "#cli/answer.ts";
 import type { PlaceFlags } from "#cli/objects/object-options.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
-import { type OutputFormat, textTable } from "#cli/output.ts";
+import { textTable } from "#cli/output.ts";
 import { isForbidden } from "#client/refusal.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import {
@@ -26,7 +27,6 @@ import { findValuesOwner, type NamedWorkloads, readVariableSources } from "./rea
 export interface ShowFlags extends PlaceFlags {
   readonly board?: string;
   readonly showSecrets: boolean;
-  readonly output: OutputFormat;
 }
 
 const valueLengthMax = 60;
@@ -63,19 +63,9 @@ export async function showValues(session: ObjectSession, word: string | undefine
       ...listWaiting(row, lags, board),
     }));
   });
-  if (flags.output === "json") io.out(`${JSON.stringify(rows, null, 2)}\n`);
-  else if (rows.length > 0) {
-    const cells = rows.map((row) => {
-      const value =
-        "value" in row
-          ? toOneLine(row.value, valueLengthMax) || '""'
-          : `<${"note" in row ? row.note : "hidden" in row ? "hidden" : "binary"}>`;
-      return [row.object, row.key, value, row.from ?? "-", toOneLine(row.boards)];
-    });
-    io.out(textTable([["OBJECT", "KEY", "VALUE", "FROM", "FOR"], ...cells]));
-  } else if (families.length > 0) io.err("There are no values.\n");
-  else io.err(`No ConfigMap or Secret in the namespace ${namespace} has variants: \`bramble values set\` makes one.\n`);
-  printLags(session, read.flat(), flags);
+  const none = `No ConfigMap or Secret in the namespace ${namespace} has variants: \`bramble values set\` makes one.\n`;
+  await io.show({ ...describeValues(rows, "object"), ifEmpty: families.length > 0 ? "There are no values.\n" : none });
+  printLags(session, read.flat());
   const boards = board === undefined ? await readBoards(session) : [board];
   if (boards === undefined) return;
   for (const family of families)
@@ -108,15 +98,31 @@ async function showVariables({ session, workloads }: NamedWorkloads, flags: Show
       ...listWaiting(row, lags, board),
     }));
   });
-  if (flags.output === "json") return io.out(`${JSON.stringify(rows, null, 2)}\n`);
-  if (rows.length === 0) return io.err("There are no variables.\n");
-  const cells = rows.map((row) => {
-    const value =
-      "value" in row ? toOneLine(row.value, valueLengthMax) || '""' : `<${"note" in row ? row.note : "hidden"}>`;
-    return [row.container, row.key, value, row.from ?? "-", toOneLine(row.boards)];
-  });
-  io.out(textTable([["CONTAINER", "KEY", "VALUE", "FROM", "FOR"], ...cells]));
-  printLags(session, read.flat(), flags);
+  await io.show({ ...describeValues(rows, "container"), ifEmpty: "There are no variables.\n" });
+  printLags(session, read.flat());
+}
+
+interface ShownValue extends Partial<Record<"object" | "container" | "value" | "note" | "from", string | undefined>> {
+  readonly key: string;
+  readonly hidden?: boolean;
+  readonly binary?: boolean;
+  readonly boards: string;
+  readonly waiting?: readonly Pick<Lag, "board" | "why">[];
+}
+
+function describeValues(rows: readonly ShownValue[], owner: "object" | "container"): Answer {
+  const formatValue = ({ value, note, hidden }: ShownValue) =>
+    value === undefined ? `<${note ?? (hidden ? "hidden" : "binary")}>` : toOneLine(value, valueLengthMax) || '""';
+  const cells = rows.map((row) => [row[owner] ?? "", row.key, formatValue(row), row.from ?? "-", row.boards]);
+  return {
+    text: textTable([[owner.toUpperCase(), "KEY", "VALUE", "FROM", "FOR"], ...cells]),
+    items: listFacts(rows, owner, "key", "value", "note", "from", "boards", {
+      hidden: ({ hidden = false }) => hidden,
+      binary: ({ binary = false }) => binary,
+      waitingBoards: ({ waiting = [] }) => waiting.map(({ board }) => board),
+    }),
+    json: rows,
+  };
 }
 
 /** For JSON: the boards on which a change of the row's value waits. */
@@ -131,8 +137,8 @@ function listWaiting(row: ValueRow, lags: readonly Lag[], board: Board | undefin
   return waiting.length === 0 ? {} : { waiting };
 }
 
-function printLags({ io }: ObjectSession, lags: readonly Lag[], { output }: ShowFlags): void {
-  if (output !== "json" && lags.length > 0)
+function printLags({ io }: ObjectSession, lags: readonly Lag[]): void {
+  if (lags.length > 0)
     io.out(
       `\n${describeLags(lags)
         .map((line) => toOneLine(line))

@@ -111,6 +111,10 @@ export const projectResource: Resource<Project> = defineResource<Project>({
       name: "Up-to-date",
       description: "How many of the online boards run it.",
       cell: ({ status }) => `${status.updatedNumberScheduled ?? 0}/${status.desiredNumberScheduled}`,
+      values: {
+        "Up-to-date": ({ status }) => status.updatedNumberScheduled ?? 0,
+        Desired: ({ status }) => status.desiredNumberScheduled,
+      },
     },
     ageColumn,
     { name: "Description", description: "Of the last apply.", cell: ({ spec }) => spec.description ?? "" },
