@@ -1,5 +1,6 @@
 /** The scheduler and the controllers of a voter that is measured. Its boards exist as Nodes only. */
 
+import { leaderIdentity } from "#api/leader-identity.ts";
 import type { ApiServer } from "#apiserver/api-server.ts";
 import { ApiClient } from "#client/api-client.ts";
 import type { Environment } from "#client/controller.ts";
@@ -7,8 +8,6 @@ import { SharedInformers } from "#client/shared-informers.ts";
 import { runControllers } from "#controllers/start-controllers.ts";
 import { epochMs } from "#lib/dates.ts";
 import { offlineLeader } from "#test/support/offline-leader.ts";
-
-const identity = { user: "system:bramble-controller", groups: ["system:masters"] };
 
 export class LeaderWork {
   readonly #apiServer: ApiServer;
@@ -25,7 +24,7 @@ export class LeaderWork {
 
   /** `onBug` is called if the work ends by itself. */
   start(term: number, onBug: (error: unknown) => void): void {
-    const client = new ApiClient(this.#apiServer.asTransport(identity, term));
+    const client = new ApiClient(this.#apiServer.asTransport(leaderIdentity, term));
     const context = { ...this.#environment, client, informers: new SharedInformers(client, this.#environment) };
     const { controllers, scheduler } = offlineLeader(context, {
       caPem: this.#caPem,

@@ -30,7 +30,9 @@ async function rolloutHooks() {
   const client = new ApiClient(api.asTransport(administrator));
   const environment = { clock, random: seededRandom(1), log: silentLogger };
   const informers = new SharedInformers(client, environment);
-  return [valueSlices({ ...environment, client, informers, links: new VoterSocket(), touch() {}, touchAll() {} })];
+  return [
+    valueSlices({ ...environment, client, informers, links: new VoterSocket(), touch() {}, touchAll() {} }, () => []),
+  ];
 }
 
 it("the pod refers to the next pod's pins and pull Secrets, beside its own", () => {

@@ -83,7 +83,7 @@ it("refuses a Project, and a DaemonSet that would follow one", async () => {
 
 it.each([
   ["has the previous release", true, "need a newer release than 0.9.0 on every voter: first upgrade b1"],
-  ["does not serve Projects", false, "has an earlier release than this command: first run `bramble upgrade`"],
+  ["does not serve Projects", false, "does not know the kind Project: first run `bramble upgrade`"],
 ])("`compose up` writes nothing while a voter %s", async (_, servesProjects, words) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), "bramble-waiting-"));
   const file = join(folder.path, "compose.yaml");

@@ -4,12 +4,14 @@ import { ApiError } from "#api/api-error.ts";
 import { isNode } from "#api/kinds/kind-guards.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
+import { addedVariablesAnnotation } from "#api/rules/added-variables.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import { perBoardClaimsAnnotation } from "#api/rules/volumes/per-board-claims.ts";
 import type { AdmissionContext, MutatingStep, ObjectAdmissionRequest } from "#apiserver/admission/admission.ts";
 import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { readCollection } from "#apiserver/storage/object-store.ts";
 import { projectOfSet } from "#capabilities/rollouts/contract/projects/membership.ts";
+import { outdatedBoardsAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
 import { formatNames } from "#capabilities/upgrades/contract/fleet-state.ts";
 import { previousRelease, runsPreviousRelease } from "./contract/runs-previous-release.ts";
 import { listPreviousVoters } from "./previous-voters.ts";
@@ -39,6 +41,12 @@ const features: readonly Feature[] = [
       const metadata = object.kind === "Pod" ? object.metadata : (object as Workload).spec?.template?.metadata;
       return metadata?.annotations?.[perBoardClaimsAnnotation] !== undefined;
     },
+  },
+  {
+    name: "the first values of a variable for some boards",
+    onPreviousBoards: "a workload with stages gets them there after the upgrade",
+    isUsedBy: ({ metadata: { annotations = {} } }) =>
+      addedVariablesAnnotation in annotations || outdatedBoardsAnnotation in annotations,
   },
   {
     name: "stops and restarts of Compose services",

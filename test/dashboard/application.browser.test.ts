@@ -125,7 +125,7 @@ it("loses no change of a Compose service at the project's next apply", async () 
   expect(await apply("web:2")).toMatchObject({ code: 0 });
 });
 
-it("warns that a user's own manifest is refused once one of its variables has moved", async () => {
+it("leaves a user's own manifest valid when a variable gets a value for one board", async () => {
   const path = "/apis/apps/v1/namespaces/default/statefulsets/ledger";
   const labels = { app: "ledger" };
   const containers = [{ name: "main", image: "ledger:1", env: [{ name: "MODE", value: "slow" }] }];
@@ -140,10 +140,12 @@ it("warns that a user's own manifest is refused once one of its variables has mo
   );
   await go("#/workloads/default/statefulsets/ledger");
   await changeValue("MODE for all boards", "fast", "pi-2");
-  await page.getByText("Otherwise applying it fails").waitFor();
   await send();
-  const refusal = (await apply()).body;
-  expect(refusal).toMatchObject({ code: 422, message: expect.stringContaining("valueFrom") });
+  const { status, body } = await apply();
+  expect([status, body.metadata.annotations["bramble.io/added-variables"]]).toEqual([
+    200,
+    expect.stringContaining("MODE"),
+  ]);
 });
 
 it("shows the end of a crashed container's log", async () => {

@@ -3,6 +3,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { pathOfObject } from "#api/api-path.ts";
+import { leaderIdentity } from "#api/leader-identity.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
 import { accountTransport } from "#apiserver/authorization/account-transport.ts";
@@ -291,6 +293,22 @@ describe("pruning", () => {
     expect(await save({ "x.yaml": null })).toMatch(/^Synced/);
     expect(await fleet.values()).toEqual({ a: "1" });
   });
+});
+
+it("does not bring back the objects of a service that an undone revision has added", async () => {
+  const service = (name: string) => `  ${name}: {image: "${name}:1", environment: [A=1], deploy: {mode: global}}\n`;
+  const list = async (path: string): Promise<Loose[]> => (await fleet.api.get(path)).body.items;
+  await save({ "compose.yaml": `name: shop\nservices:\n${service("till")}` });
+  const [{ spec }] = await list("/apis/bramble.io/v1/projects");
+  await save({ "compose.yaml": `name: shop\nservices:\n${service("till")}${service("extra")}` });
+  const [failed] = structuredClone(await list("/apis/bramble.io/v1/projects"));
+  failed.metadata.annotations[undoneAnnotation] = "the last update was undone.";
+  await fleet.api.api.request({ method: "PUT", path: pathOfObject(failed), body: { ...failed, spec } }, leaderIdentity);
+  const secret = `/api/v1/namespaces/${failed.metadata.namespace}/secrets/extra-environment`;
+  expect((await fleet.api.send("DELETE", secret)).status).toBe(200);
+
+  expect(await fleet.round()).toMatch(/^Undone/);
+  expect((await fleet.api.get(secret)).status).toBe(404);
 });
 
 describe("a version that the fleet has undone", () => {

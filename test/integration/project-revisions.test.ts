@@ -183,7 +183,7 @@ it("releases a removed service when the fleet goes back, and tries again at the 
   await settles("db=v1 till=v1");
   await run("rollout pin app/shop --board b4");
   for (const _ of ["first", "again"]) {
-    expect(await up({ till: { image: "crashes", environment: ["A=1"] } })).toMatch(
+    expect(await up({ till: { image: "unready", environment: ["A=1"] } })).toMatch(
       /^db removed\ntill changed\nshop is now at revision 2\n/,
     );
     await until("it is undone", async () => (await readNumber()) === 1);
@@ -199,6 +199,56 @@ it("releases a removed service when the fleet goes back, and tries again at the 
     expect.arrayContaining(["bramble.io/pinned-boards", "bramble.io/rollout-paused"]),
   );
   expect(await run("rollout undo app/shop")).toContain("rolled back to revision 1 (Good)");
+});
+
+it("removes the services that a failed revision has added", async () => {
+  await up({ till: "v1" });
+  await settles("till=v1");
+  const all = "daemonsets,services,secrets,networkpolicies,ingresses";
+  const listOwn = async () => (await listNames(all)).filter((name) => !name.startsWith("shop-"));
+  const before = await listOwn();
+  const extra = {
+    image: "v1",
+    environment: ["A=1"],
+    ports: ["8080:80"],
+    labels: { "traefik.http.routers.extra.rule": "Host(`extra.example`)" },
+  };
+  await up({ extra, till: "unready" });
+  expect(await listOwn()).toEqual(expect.arrayContaining(["extra", "extra-environment"]));
+  await until("it is undone", async () => (await readNumber()) === 1);
+  await until("only the till is left", async () => `${await listOwn()}` === `${before}`);
+  await up({ extra: "v1", till: "v2" });
+  await settles("extra=v1 till=v2");
+});
+
+it("lists a replicated service again if it fails as a global one", async () => {
+  await up({ db: { image: "central", deploy: {} }, till: "v1" });
+  await until("it runs", async () => `${await fleet.base.images()}` === "central,v1,v1,v1,v1");
+  await fleet.small.pass(20_000);
+  const { spec } = await get("project shop");
+  await up({ db: "crashes", till: "v1" });
+  await until("the DaemonSet is deleted", async () => !(await listNames("daemonsets")).includes("db"));
+  await fleet.small.pass(5_000);
+  expect((await get("project shop")).spec).toEqual(spec);
+  expect((await get("deployment db")).metadata.ownerReferences).toBeUndefined();
+  expect(await fleet.base.images()).toEqual(["central", "v1", "v1", "v1", "v1"]);
+});
+
+it("gives a retired service a selector for no board, which its pinned board and its return ignore", async () => {
+  await up({ db: "v1", till: "v1" });
+  await settles("db=v1 till=v1");
+  await run("rollout pin app/shop --board b2");
+  await up({ till: "v1" });
+  await settles("till=v1", "db=v1 till=v1");
+  const { spec, status } = await get("daemonset db");
+  expect([spec.template.spec.nodeSelector, status.numberAvailable]).toEqual([{ "bramble.io/retired": "true" }, 1]);
+  expect(await run("rollout undo app/shop")).toContain("db: returns to the project");
+  await settles("db=v1 till=v1");
+  await up({ till: "v1" });
+  await settles("till=v1", "db=v1 till=v1");
+  await up({ db: "v1", till: "v1" });
+  await settles("db=v1 till=v1");
+  expect([await readNumber(), (await get("daemonset db")).spec.template.spec.nodeSelector]).toEqual([1, undefined]);
 });
 
 it("keeps a policy that a person has set, where the file has none", async () => {

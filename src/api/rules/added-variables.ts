@@ -4,7 +4,7 @@ import { z } from "zod";
 import { type AnnotatedObject, defineJsonAnnotation } from "../meta/json-annotation.ts";
 
 /**
- * Set by `bramble values set` on a workload with stamped values, and by the fleet on its pods: keys of ConfigMaps and
+ * Set by `bramble values set` on a workload, and by the fleet on pods with stamped values: keys of ConfigMaps and
  * Secrets that replace or add a variable of a container.
  */
 export const addedVariablesAnnotation = "bramble.io/added-variables";

@@ -275,6 +275,6 @@ describe("a variable of a manifest", () => {
 
   it("tells what else the change affects", async () => {
     expect((await bramble("values set app/till A=b --board b1")).err).toContain("that read configmap/shared");
-    expect((await bramble("values set app/till PLAIN=2 --board b1")).err).toContain("or its next apply fails");
+    expect((await bramble("values set app/till PLAIN=2 --board b1")).err).toBe("");
   });
 });

@@ -20,7 +20,7 @@ export const probationMs = 120_000;
 /** While other boards wait for its version, a pod's failure counts against that version for so long. */
 const rolloutMsMax = 86_400_000;
 /** Time for a board that has returned to report its pods. */
-const reportMs = 10_000;
+export const reportMs = 10_000;
 
 export type Past =
   /** Its pod did not work, and no update was the cause. */

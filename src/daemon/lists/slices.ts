@@ -14,6 +14,7 @@ import { readBoardSecret } from "#capabilities/rollouts/leader/values/read-board
 import { valueSlices } from "#capabilities/rollouts/leader/values/value-slices.ts";
 import { observerSlices } from "#capabilities/sites/leader/away/observer-slices.ts";
 import { standbySlices } from "#capabilities/sites/leader/standbys/standby-slices.ts";
+import { followStolenValues } from "#capabilities/theft/leader/stolen-revisions.ts";
 import { upgradeSlices } from "#capabilities/upgrades/leader/upgrade-slices.ts";
 import { copySlices } from "#capabilities/volumes/leader/copies/copy-slices.ts";
 
@@ -31,7 +32,7 @@ export const sliceExtensions: readonly SliceExtension[] = [
   deviceSlices,
   upgradeSlices,
   observerSlices,
-  valueSlices,
+  (context) => valueSlices(context, followStolenValues(context)),
   composeSlices,
   standbySlices,
   boardJobSlices,

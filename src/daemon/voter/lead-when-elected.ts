@@ -1,5 +1,6 @@
 /** Runs the leader's work: initial objects, controllers and scheduler. Every write carries the leader's Raft term. */
 
+import { leaderIdentity } from "#api/leader-identity.ts";
 import { reservedBoardPorts } from "#api/services/kept-ports.ts";
 import { serviceRangeOf } from "#api/services/service-range.ts";
 import { ensureServiceAccountKey } from "#apiserver/authentication/service-account-key.ts";
@@ -41,7 +42,6 @@ export interface LeaderOptions {
   readonly fail: (error: unknown) => void;
 }
 
-const identity = { user: "system:bramble-controller", groups: ["system:masters"] };
 const retry = { delayMsMin: 200, delayMsMax: 5_000 };
 
 /** Runs the leader's work in every term in which this voter leads, until `stop` is called. */
@@ -79,7 +79,7 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
   const serviceRange = serviceRangeOf(board.identity.serviceCidr);
   const environment = { ...board.environment, log: board.environment.log.with({ room: "controllers", term }) };
   environment.log.info("leading");
-  const client = new ApiClient(apiServer.asTransport(identity, term));
+  const client = new ApiClient(apiServer.asTransport(leaderIdentity, term));
   await retryUntilSuccess(options, signal, async () => {
     await ensurePrimaryKey(store, keyring);
     await moveCaKeyToStore(store, board.directory);

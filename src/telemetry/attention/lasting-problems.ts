@@ -41,6 +41,8 @@ export interface Problem {
   readonly nodes: readonly string[];
   /** When the problem was first seen. */
   readonly firstSeenMs: number;
+  /** Set if a rollout was testing the failing pods: when the problem begins to count for an alert of its own. */
+  readonly heldUntilMs?: number;
   /** When the problem disappeared. Set while it is absent, and for a while after its end. */
   readonly goneMs?: number;
 }
@@ -52,6 +54,8 @@ export type Problems = ReadonlyMap<string, Problem>;
 export const lastsMs = 15_000;
 /** A problem counts as ended after it has been absent for this long. */
 export const endMs = 10_000;
+/** A failed rollout has an alert of its own. So the problem of a pod under test waits this long for the result. */
+const heldMsMax = 300_000;
 /** A site must be back for longer, so that an uplink that keeps dropping raises only one alert. */
 const siteEndMs = 45_000;
 /** An ended problem is remembered for this long, because a busy receiver's alert may need its end minutes later. */
@@ -136,8 +140,13 @@ export function trackProblems(
         : findTimes(key, lost, { sinceMs: monotonicMs - ageMs, firstSeenMs }, view);
     const nodes = [...new Set(all.flatMap(({ node, nodes = [] }) => node ?? nodes))];
     const failingPods = listFailingPods(key, first, view, byKey.get(key));
+    const boards = nodes.length > 0 ? nodes : listBoardsOfPods(failingPods);
+    const isHeld = failingPods.length > 0 && isUnderTest(byKey.get(key), boards);
+    const heldUntilMs = isHeld
+      ? times.firstSeenMs + heldMsMax
+      : known?.heldUntilMs && Math.min(known.heldUntilMs, monotonicMs);
     problems.set(key, {
-      details: describeProblem(all, first, nodes.length > 0 ? nodes : listBoardsOfPods(failingPods)),
+      details: describeProblem(all, first, boards),
       about: [
         isSiteAway(key) ? "boards" : (subjects.get(key.split(".")[0]) ?? "applications"),
         ...(concerned.length > 0 ? (["applications"] as const) : []),
@@ -150,6 +159,7 @@ export function trackProblems(
       failingPods,
       nodes,
       ...times,
+      ...(heldUntilMs !== undefined && { heldUntilMs }),
     });
   }
   return problems;
@@ -169,6 +179,12 @@ function findTimes(
   // This voter has started after the boards had left.
   const isOlder = lost.length > 0 && Number.isFinite(caughtUpMs);
   return { ...seen, began: { ms, mayBeEarlier: isOlder || ms < caughtUpMs } };
+}
+
+function isUnderTest(application: Application | undefined, boards: readonly string[]): boolean {
+  const { staging, boards: steps } = application?.rollout ?? {};
+  const isInStage = (board: string) => steps?.some(({ node, stage }) => node === board && stage !== undefined) ?? true;
+  return staging?.phase === "Progressing" && staging.stages !== undefined && boards.every(isInStage);
 }
 
 function describeProblem(all: readonly Attention[], first: Attention, boards: readonly string[]): Problem["details"] {

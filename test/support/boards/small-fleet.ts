@@ -1,5 +1,6 @@
 /** A real voter in virtual time. Its connections, its disk and the boards' container engines are simulated. */
 
+import { leaderIdentity } from "#api/leader-identity.ts";
 import { FleetPresence } from "#boards/presence/fleet-presence.ts";
 import type { PresenceChannel } from "#boards/presence/presence-reporter.ts";
 import { startBoards } from "#boards/start-boards.ts";
@@ -76,7 +77,8 @@ export class SmallFleet {
   }
 
   #lead(): void {
-    const { client, environment } = this;
+    const { environment } = this;
+    const client = new ApiClient(this.test.api.asTransport(leaderIdentity));
     const { signal } = this.#leading;
     const presence = new FleetPresence(this.#channel, environment.clock);
     presence.startLeaderTerm(signal);

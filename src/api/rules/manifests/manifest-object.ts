@@ -80,3 +80,10 @@ function isList<T>(value: T): value is T & { readonly items: readonly unknown[] 
     Array.isArray(value.items)
   );
 }
+
+type Named = Pick<PlainObject, "kind"> & { readonly metadata: { readonly name?: string | undefined } };
+
+/** Whether two objects of one namespace have the same kind and name. */
+export function isNamesake(one: Named, other: Named): boolean {
+  return one.kind === other.kind && one.metadata.name === other.metadata.name;
+}

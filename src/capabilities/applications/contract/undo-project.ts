@@ -5,6 +5,7 @@ import { applyManager, applyObject } from "#api/requests/apply-object.ts";
 import { deleteObject, mergePatch, readObject } from "#api/requests/plain-objects.ts";
 import { restoreRevision } from "#api/requests/restore-revision.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { isNamesake } from "#api/rules/manifests/manifest-object.ts";
 import { applyOrderOf } from "#api/rules/manifests/plan-prune.ts";
 import { readWorkloadState } from "#api/rules/workload-state.ts";
 import { type RequestSession, withoutServerWarnings } from "#api/typed-requests.ts";
@@ -151,10 +152,6 @@ async function planWrites(session: RequestSession, reader: FileReader, undo: Und
     goal: revision && `revision ${revision.number}${description}`,
     run,
   };
-}
-
-function isNamesake(one: PlainObject, other: PlainObject): boolean {
-  return one.kind === other.kind && one.metadata.name === other.metadata.name;
 }
 
 /** Selects the objects that may go. Those of a service whose files are unknown stay. */

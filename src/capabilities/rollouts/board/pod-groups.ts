@@ -21,7 +21,7 @@ export function projectOfPod({ metadata }: Pod): string | undefined {
 }
 
 /** Returns the pod, and the other ones of its Project. */
-export function withSiblings(pod: Pod, all: ReadonlyMap<string, Pod>): readonly Pod[] {
+export function withSiblings(pod: Pod, all: { values(): IteratorObject<Pod> }): readonly Pod[] {
   const project = projectOfPod(pod);
   const isSibling = (other: Pod) =>
     other !== pod && other.metadata.namespace === pod.metadata.namespace && projectOfPod(other) === project;

@@ -26,7 +26,7 @@ import { trialAnnotation } from "../contract/trial.ts";
 import { pinStampAnnotation, valuesRecord } from "../contract/values/stamped-copies.ts";
 import { checkPinnedTemplates, completePins } from "./pins/admission.ts";
 import { forgetUndoOnApply, recordTemplateAuthor } from "./record-author.ts";
-import { keepCurrentRevision, refuseSteeredService } from "./steered-services.ts";
+import { keepCurrentRevision, refuseOnDelete, refuseSteeredService } from "./steered-services.ts";
 import { stopQuestionRules } from "./stop-question-rules.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
@@ -57,7 +57,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
       addPodStamp,
     ],
     authorize: [authorizeVariantWrite, protectCopies],
-    validate: [refuseSteeredService, checkPinnedTemplates],
+    validate: [refuseSteeredService, refuseOnDelete, checkPinnedTemplates],
   },
   fleetReports: [
     copyMark.key,

@@ -1,5 +1,8 @@
 /** What topics, problems, alerts and lists say about a Project, on a small fleet with the real controllers. */
+
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
 import { SharedInformers } from "#client/shared-informers.ts";
 import { describeVersions } from "#protocol/telemetry/describe-versions.ts";
@@ -73,7 +76,7 @@ async function watchShop(images: Record<string, string>, offline: readonly strin
   };
   const listAlerts = () =>
     Array.from(problems).flatMap(([key, { details }]) => (key.startsWith("node.") ? [] : details.title));
-  return { telemetry, read, until, listAlerts };
+  return { telemetry, read, until, listAlerts, listProblems: () => [...problems.values()] };
 }
 
 it("shows one revision, one approval and one outcome for an application of several services", async () => {
@@ -148,4 +151,42 @@ it("reports an apply that was not completed, because no further revision is made
   await fleet.applyServices({ till: "till:2" });
   await fleet.small.pass(2_000);
   expect(listAlerts()).toEqual([]);
+});
+
+it("reports a pinned revision whose service was deleted", async () => {
+  const { until, listAlerts } = await watchShop({ legacy: "legacy:1", till: "till:1" });
+  const [first] = (await until("it runs", ({ versions }) => versions?.length)).versions ?? [];
+  await patch({
+    metadata: {
+      annotations: pinnedBoards.entry([{ boards: ["b4"], version: first?.hash ?? "", since: "2026-01-01T00:00:00Z" }]),
+    },
+  });
+  await fleet.apply({ till: "till:1" });
+  await until("it waits", ({ staging }) => staging?.approval);
+  await fleet.small.client.remove(
+    daemonSetResource,
+    await fleet.small.client.get(daemonSetResource, { ...shop, name: "legacy" }),
+  );
+  await fleet.small.pass(2_000);
+  expect(listAlerts()).toContain("default/shop runs without legacy on b4");
+});
+
+it("holds back the alert of a slow crash while the rollout tests that board, but not that of another board", async () => {
+  const { listProblems } = await watchShop({ db: "db:1", till: "till:1" });
+  await fleet.apply({ db: "db:1", till: "slow" });
+  await fleet.small.until("it is a problem", () => listProblems().length > 0);
+  expect(listProblems()).toMatchObject([
+    { details: { title: expect.stringContaining("Degraded") }, heldUntilMs: expect.any(Number) },
+  ]);
+
+  const { statusOf } = fleet.small.boards.get("b4") ?? {};
+  Object.assign(Object(fleet.small.boards.get("b4")), {
+    statusOf: (pod: object) => statusOf?.({ ...pod, spec: { containers: [{ name: "db", image: "slow" }] } } as never),
+  });
+  await fleet.small.client.remove(
+    podResource,
+    (await fleet.base.pods()).find(({ spec }) => spec.nodeName === "b4") as Pod,
+  );
+  await fleet.small.until("it is not held", () => listProblems().some(({ heldUntilMs }) => heldUntilMs === undefined));
+  expect((await fleet.status())?.phase).toBe("Progressing");
 });

@@ -5,6 +5,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { withoutRetiredSelector } from "#previous-release/contract/retired-selector.ts";
 import { nameImages, nameRevision } from "#protocol/telemetry/describe-versions.ts";
 import { compareRunning, countBoards, findPodVersion } from "#protocol/telemetry/running-versions.ts";
 import type { RevisionTelemetry, RunningVersion } from "#protocol/telemetry/workload-telemetry.ts";
@@ -59,7 +60,11 @@ export function listMemberSteps(
   const having = new Set(
     copies.flatMap((copy) => (copyMark.read(copy).value?.services.includes(name) ? (copy.spec.nodeName ?? []) : [])),
   );
-  const placed = new Set(nodes.flatMap((node) => (decidePlacement(member, node) === "run" ? node.metadata.name : [])));
+  const placed = new Set(
+    nodes.flatMap((node) =>
+      decidePlacement(withoutRetiredSelector(member), node) === "run" ? node.metadata.name : [],
+    ),
+  );
   const isWanted = (board: string) => {
     const pinned = revisions.find(({ version }) => version === pins.get(board)?.version);
     return listGlobalServices((pinned ?? set.spec).template).some((service) => service.name === name);

@@ -1,5 +1,8 @@
-/** Records who has changed a workload's template or applied a Project, in the same write, for the history of its revisions. */
+/** Records who has changed a workload's template, a variant or a Project, in the same write, for the history of revisions. */
 
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
+import type { Secret } from "#api/kinds/secret.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { isPlainObject } from "#api/meta/schema.ts";
 import { changedByAnnotation } from "#api/rules/deployment/names.ts";
@@ -8,6 +11,7 @@ import type { MutatingStep, ObjectAdmissionRequest } from "#apiserver/admission/
 import { toOneLine } from "#lib/one-line.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { undoneAnnotation } from "../contract/annotations.ts";
+import { variantBaseName, variantSelectorText } from "../contract/values/variant.ts";
 import { isByFleet, isProjectRequest } from "./steered-services.ts";
 
 /** Only a workload that already uses Bramble's annotations or labels gets the annotation. Others stay as in Kubernetes. */
@@ -15,7 +19,7 @@ export const recordTemplateAuthor: MutatingStep = (_, request) => {
   const { resource, subresource, object, oldObject } = request;
   const isProject = isProjectRequest(request);
   const isWorkload = resource.group === "apps" && revisionResource(resource.plural) !== undefined;
-  if (!(isWorkload || isProject) || subresource) return object;
+  if (!(isWorkload || isProject || isVariant(object)) || subresource) return object;
   const { [changedByAnnotation]: submitted, ...others } = object.metadata.annotations ?? {};
   const usesBramble =
     isProject || Object.keys({ ...others, ...object.metadata.labels }).some((key) => key.startsWith("bramble.io/"));
@@ -38,8 +42,14 @@ function nameAuthor(request: ObjectAdmissionRequest): string {
   return changedBy ? `${toOneLine(changedBy, 40)} via ${name}` : name;
 }
 
+function isVariant(object: ApiObject): object is ConfigMap | Secret {
+  return (isConfigMap(object) || isSecret(object)) && variantBaseName(object) !== undefined;
+}
+
 /** Returns the part of the object whose change is a revision. */
 function readRevised(object: ApiObject | undefined): unknown {
+  if (object !== undefined && isVariant(object))
+    return [object.data, "binaryData" in object && object.binaryData, variantSelectorText(object)];
   if (object === undefined || !("spec" in object) || !isPlainObject(object.spec)) return undefined;
   const { current: _, ...applied } = object.spec;
   return object.kind === "Project" ? applied : object.spec["template"];

@@ -7,7 +7,10 @@ import { podResource } from "#api/kinds/pod.ts";
 import { isTerminating } from "#api/kinds/pod-state.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
-import { composeProjectLabel, podProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { objectKey } from "#client/object-cache.ts";
 import { indexByControllerUid } from "#controllers/indexes.ts";
 import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
 import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
@@ -21,8 +24,10 @@ import { boardSteps, markLeftBehind } from "../contract/board-steps.ts";
 import { findMainFailure } from "../contract/failure-text.ts";
 import { listLeftBehind } from "../contract/left-behind.ts";
 import { listBoardCopies, readBrokenServices } from "../contract/projects/board-copies.ts";
+import { listProjectKeys } from "../contract/projects/membership.ts";
 import { type Project, projectResource } from "../contract/projects/project.ts";
 import {
+  listGlobalServices,
   listUnappliedServices,
   projectAsSet,
   readProjectRevision,
@@ -31,17 +36,14 @@ import {
 import { type RolloutStatus, rolloutStateResource, type StageStatus } from "../contract/rollout-state.ts";
 import { findRolloutState } from "./find-rollout-state.ts";
 import { describeProject, listMemberSteps, type ProjectView } from "./project-views.ts";
-import { findApplyTrouble, findApprovalTrouble, findRolloutTrouble } from "./staging-trouble.ts";
-
-const labelledKey = ({ metadata }: ApiObject) =>
-  `${metadata.namespace}/${metadata.labels?.[composeProjectLabel] ?? ""}`;
+import { findApplyTrouble, findApprovalTrouble, findPinTrouble, findRolloutTrouble } from "./staging-trouble.ts";
 
 export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
   const states = follow(rolloutStateResource, listOwnerTopics);
   const projects = follow(projectResource, ({ metadata }) => listProjectTopics(namespacedName(metadata)));
   const revisionsOf = follow(controllerRevisionResource, listOwnerTopics).indexBy(indexByControllerUid);
   const workloads = { DaemonSet: follow(daemonSetResource), Deployment: follow(deploymentResource) };
-  const membersOf = workloads.DaemonSet.indexBy((set) => [labelledKey(set)]);
+  const membersOf = workloads.DaemonSet.indexBy(listProjectKeys);
   const podsOf = follow(podResource, ({ metadata }) => {
     const name = metadata.labels?.[podProjectLabel];
     return name === undefined ? [] : listProjectTopics(namespacedName({ ...metadata, name }));
@@ -65,7 +67,7 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
   }
 
   function findProjectOf(workload: ApiObject): Project | undefined {
-    const project = workload.kind === "DaemonSet" ? projects.get(labelledKey(workload)) : undefined;
+    const project = workload.kind === "DaemonSet" ? projects.get(listProjectKeys(workload)[0] ?? "") : undefined;
     return project?.spec.current && project;
   }
 
@@ -76,7 +78,7 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
       .getOrInsertComputed(boards.nodes, () => new Map())
       .getOrInsertComputed(project, () => {
         const members = membersOf
-          .get(labelledKey(set))
+          .get(objectKey(project))
           .map((set) => ({ set, pods: podsOf.get(set.metadata.uid ?? "") }));
         const copies = listBoardCopies(
           members.flatMap(({ pods }) => pods),
@@ -95,6 +97,17 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
     if (status === undefined || (findOutcome(application, status)?.seen === true && status.phase === "Undone")) return;
     found.add(`version.${namespace}.${resource}.${name}`, findRolloutTrouble(application, status));
     if (status.approval !== undefined) found.add(...findApprovalTrouble(application, status.approval));
+  }
+
+  function findPinTroubles(found: Findings, project: Project): void {
+    const { namespace, uid = "" } = project.metadata;
+    const gaps = Array.from(readBoardPins(project)).flatMap(([board, { version }]) => {
+      const stored = revisionsOf.get(uid).find((each) => versionOfPod(each) === version);
+      const services = stored === undefined ? [] : listGlobalServices(readProjectRevision(stored).template);
+      return services.flatMap(({ name }) => (workloads.DaemonSet.get(`${namespace}/${name}`) ? [] : { board, name }));
+    });
+    const list = (field: "board" | "name") => [...new Set(gaps.map((gap) => gap[field]))].sort();
+    if (gaps.length > 0) found.add(...findPinTrouble(project, list("board"), list("name")));
   }
 
   return {
@@ -123,7 +136,9 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
       for (const project of view.projects ?? []) findTroubles(found, project);
       for (const project of projects.values()) {
         const { metadata, spec } = project;
-        if (isTerminating(project) || !spec.services.some(({ kind }) => kind === "DaemonSet")) continue;
+        if (isTerminating(project)) continue;
+        findPinTroubles(found, project);
+        if (!spec.services.some(({ kind }) => kind === "DaemonSet")) continue;
         const unapplied = listUnappliedServices(project, (kind, name) =>
           workloads[kind].get(`${metadata.namespace}/${name}`),
         );

@@ -4,12 +4,14 @@ import { isPodReady } from "#api/kinds/pod-state.ts";
 import { parseTime } from "#api/meta/time.ts";
 import { nameApplication } from "#api/rules/applications/application-name.ts";
 import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { Trouble } from "#telemetry/attention/trouble.ts";
 import { type Application, formatApplication, formatCommandTarget } from "#telemetry/verdicts/application.ts";
 import { blamesRestoredVersion, describeFailure, findMainFailure } from "../contract/failure-text.ts";
 import type { Project } from "../contract/projects/project.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
+import { formatNameList } from "../contract/values/variant-faults.ts";
 
 export function findRolloutTrouble(application: Application, staging: RolloutStatus): Trouble | undefined {
   const { namespace, resource, kind, name, verdict, offline, pods, rollout } = application;
@@ -100,6 +102,28 @@ export function findApplyTrouble(
     since,
   };
   return [`apply.${namespace}.${name}`, trouble, (parseTime(since ?? "") ?? 0) + applyMsMax];
+}
+
+/** Reports the `boards` whose pinned revision has `services` whose DaemonSets were deleted. */
+export function findPinTrouble(
+  { metadata: { namespace = "", name } }: Project,
+  boards: readonly string[],
+  services: readonly string[],
+): readonly [id: string, trouble: Trouble] {
+  const application = projectNameFromKey(name);
+  const command = `bramble rollout unpin app/${application} -n ${namespace} --board ${boards.join(" --board ")}`;
+  const trouble: Trouble = {
+    severity: "warning",
+    title: `${nameApplication({ namespace, name: application })} runs without ${formatNameList(services)} on ${formatBoardNames(boards)}`,
+    advice: `The pinned revision has a service that was deleted since. Pin another revision, or end the pins: ${command}`,
+    command,
+    namespace,
+    kind: "Project",
+    name,
+    workload: { resource: "projects", name },
+    isPast: true,
+  };
+  return [`pins.${namespace}.${name}`, trouble];
 }
 
 function toSentence(text: string): string {

@@ -1,6 +1,8 @@
 /** Lets users steer a Project only by its annotations: not by those of one service, and not by its `spec.current`. */
 
 import { ApiError } from "#api/api-error.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import { leaderIdentity } from "#api/leader-identity.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { composeProjectLabel, projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import { pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
@@ -10,10 +12,8 @@ import type { AdmissionRequest, MutatingStep, ValidatingStep } from "#apiserver/
 import { objectKey } from "#apiserver/storage/object-key.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { approvedAnnotation, pausedAnnotation } from "../contract/annotations.ts";
+import { projectOfSet } from "../contract/projects/membership.ts";
 import { type Project, projectResource } from "../contract/projects/project.ts";
-
-/** The field manager of the pins that the leader copies from a Project. */
-export const pinCopyManager = "project-pins";
 
 /** The command for each annotation, and the one for its removal. Only pins are copied, so only their removal matters. */
 const verbs = [
@@ -27,7 +27,6 @@ export const refuseSteeredService: ValidatingStep = ({ fleet }, request) => {
   const { resource, subresource, namespace, name, object, oldObject } = request;
   const project = object?.kind === "DaemonSet" ? object.metadata.labels?.[composeProjectLabel] : undefined;
   if (!object || !oldObject || project === undefined || subresource || isByFleet(request)) return undefined;
-  if (request.query["fieldManager"] === pinCopyManager) return undefined;
   const [change] = verbs.flatMap(({ key, set, remove }) => {
     const read = ({ metadata }: ApiObject) => metadata.annotations?.[key];
     const verb = read(object) === undefined ? remove : set;
@@ -41,6 +40,15 @@ export const refuseSteeredService: ValidatingStep = ({ fleet }, request) => {
     const why = `${name} is a service of the application ${application}, which rolls out as a whole: use \`${command}\``;
     throw ApiError.invalid(resource, name, [forbidden(`metadata.annotations[${change.key}]`, why)]);
   });
+};
+
+/** A board replaces the services of a revision together, so none can wait for its pod's deletion. */
+export const refuseOnDelete: ValidatingStep = (_, { resource, name, object, oldObject }) => {
+  const waits = (set: ApiObject | undefined) =>
+    set && projectOfSet(set) !== undefined && (set as DaemonSet).spec.updateStrategy.type === "OnDelete";
+  if (resource.group !== "apps" || !waits(object) || waits(oldObject)) return undefined;
+  const why = `${name} is a service of an application that rolls out as a whole: use RollingUpdate, and hold boards with \`bramble rollout pin\` or \`pause\``;
+  throw ApiError.invalid(resource, name, [forbidden("spec.updateStrategy.type", why)]);
 };
 
 /** An earlier revision would reach the boards without the checks of a pin or an undo. An exported manifest still applies. */
@@ -60,5 +68,5 @@ export function isProjectRequest({ resource: { group, plural } }: AdmissionReque
 }
 
 export function isByFleet({ identity }: AdmissionRequest): boolean {
-  return identity.user === "system:bramble-controller";
+  return identity.user === leaderIdentity.user;
 }

@@ -9,10 +9,11 @@ import { applyOrderOf, isRetired, planPrune, sourceAnnotation } from "#api/rules
 import { unservedKindError } from "#api/rules/manifests/unserved-kind.ts";
 import type { SendRequest } from "#api/send-request.ts";
 import { pathSegment } from "#api/validation/names.ts";
+import { appNameLabel } from "#capabilities/compose/contract/annotations.ts";
 import { isFailedComposeJob } from "#capabilities/compose/contract/failed-services.ts";
 import { mayAwaitNetworkOwner, networkRequest } from "#capabilities/compose/contract/networks.ts";
 import { findStayingObjects } from "#capabilities/compose/contract/retirement.ts";
-import { isProjectObject } from "#capabilities/compose/contract/seal-project.ts";
+import { isProjectObject, readProjectSpec } from "#capabilities/compose/contract/seal-project.ts";
 import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
 import { appliedAnnotation } from "#capabilities/rollouts/contract/projects/membership.ts";
 import type { EventDetails } from "#client/event-recorder.ts";
@@ -55,6 +56,8 @@ interface Progress {
   readonly applied: PlainObject[];
   /** By `projectKeyOf`: the Compose projects whose revision is not applied, because it was undone or lacks an object. */
   readonly halted: Map<string | undefined, "undone" | "refused">;
+  /** By `projectKeyOf`: the services that the undo has taken out of each project. The leader deletes their objects. */
+  readonly withdrawn: Map<string | undefined, readonly string[]>;
 }
 
 const attemptsMax = 5;
@@ -74,6 +77,7 @@ export async function applyRound(
     remarks: [],
     applied: [],
     halted: new Map(),
+    withdrawn: new Map(),
   };
   const places = new Map<string, PlacedObject>();
   for (const written of sortForApply(manifests)) {
@@ -204,7 +208,7 @@ async function applyObject(options: RoundOptions, manifest: FilledManifest, loca
         progress.undone.push(
           `${kindAndName({ ...ref, name: manifest.name })}: ${manifest.hideValues(why).replace(/\.$/, "")}`,
         );
-      if (why !== undefined && isProjectObject(wanted)) progress.halted.set(projectKeyOf(wanted), "undone");
+      if (why !== undefined && isProjectObject(wanted)) noteUndoneProject(wanted, live, progress);
       if (object !== undefined && readProjectLabel(object) !== undefined) progress.applied.push(object);
       keep(object);
       progress.uids.add(object?.metadata.uid);
@@ -226,8 +230,16 @@ function projectKeyOf(object: PlainObject): string | undefined {
   return key && `${object.metadata.namespace}/${key}`;
 }
 
+function noteUndoneProject(wanted: PlainObject, live: PlainObject | undefined, progress: Progress): void {
+  const listNames = (project: PlainObject | undefined) =>
+    new Set(readProjectSpec(project).services.map(({ name }) => name));
+  progress.halted.set(projectKeyOf(wanted), "undone");
+  progress.withdrawn.set(projectKeyOf(wanted), [...listNames(wanted).difference(listNames(live))]);
+}
+
 /** The fleet's rollback leaves replicated services as they are. */
-function isHalted(object: PlainObject, { halted }: Progress): boolean {
+function isHalted(object: PlainObject, { halted, withdrawn }: Progress): boolean {
+  if (withdrawn.get(projectKeyOf(object) ?? "")?.includes(object.metadata.labels?.[appNameLabel] ?? "")) return true;
   const cause = object.metadata.annotations?.[appliedAnnotation] && halted.get(projectKeyOf(object) ?? "");
   return cause === "refused" || (cause === "undone" && object.kind === "DaemonSet");
 }

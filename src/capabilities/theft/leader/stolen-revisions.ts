@@ -1,6 +1,8 @@
-/** Finds the revisions whose stamped copies have a Secret's value that was stolen with a board, and has been replaced. */
+/** Finds the values of Secrets that were stolen with a board and have been replaced, so that no pod returns to them. */
 
 import { secretResource } from "#api/kinds/secret.ts";
+import type { SliceContext } from "#boards/slice-extension.ts";
+import type { ListStolen } from "#capabilities/rollouts/contract/values/own-values.ts";
 import {
   type FindTheft,
   type FindValues,
@@ -8,7 +10,8 @@ import {
   resolveStamp,
 } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
-import { findValuesPlace, keepsReplacedSecret } from "../contract/stolen-values.ts";
+import { digestValues } from "../contract/holding.ts";
+import { findValuesPlace, keepsReplacedSecret, selectReplacedDigests } from "../contract/stolen-values.ts";
 import { boardOfRecord, indexTheftRecords, readTheftRecord, theftRecordsKey } from "../contract/theft-record.ts";
 
 /** Adds an index, so it must be called before `informers` start. */
@@ -29,4 +32,22 @@ export function createTheftFinder(informers: SharedInformers): FindTheft {
       );
     return theft && boardOfRecord(theft);
   };
+}
+
+/** Adds an index, so it must be called before `informers` start. */
+export function followStolenValues({ informers, touchAll }: SliceContext): ListStolen {
+  const secrets = informers.for(secretResource);
+  const thefts = secrets.cache.indexBy(indexTheftRecords);
+  secrets.onChange(({ object }) => {
+    if (boardOfRecord(object) !== undefined) touchAll();
+  });
+  return (secret) =>
+    thefts
+      .get(theftRecordsKey)
+      .flatMap((record) => readTheftRecord(record))
+      .flatMap((item) => {
+        const { kind, namespace, name } = findValuesPlace(item) ?? {};
+        const isOwn = kind === "Secret" && namespace === secret.metadata.namespace && name === secret.metadata.name;
+        return isOwn ? Object.entries(selectReplacedDigests(item, digestValues(secret))) : [];
+      });
 }

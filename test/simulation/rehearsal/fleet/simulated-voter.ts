@@ -2,6 +2,7 @@
 
 import type { UUID } from "node:crypto";
 import type { ApiTransport } from "#api/exchange.ts";
+import { leaderIdentity } from "#api/leader-identity.ts";
 import { defaultServiceRange } from "#api/services/service-range.ts";
 import { createApiServer } from "#apiserver/api-server.ts";
 import { type EventLimits, EventStore } from "#apiserver/events/event-store.ts";
@@ -124,7 +125,8 @@ export class SimulatedVoter {
       events,
       newUid: () => newUid(random),
     });
-    const transport = thriftyApi(server.asTransport(administrator));
+    const makeThrifty = thriftyApi();
+    const transport = makeThrifty(server.asTransport(administrator));
     this.api = {
       watch: (request, ended) => transport.watch(request, ended),
       request: async (request, ended) =>
@@ -136,7 +138,7 @@ export class SimulatedVoter {
     this.#store = store;
     this.#environment = environment;
     this.#additions = additions;
-    this.#client = new ApiClient(transport);
+    this.#client = new ApiClient(makeThrifty(server.asTransport(leaderIdentity)));
     this.#run = this.#serveBoards();
     this.changeLeader();
   }

@@ -7,8 +7,8 @@ const discovered = new Map<string, ApiReply>();
 
 const mayBeKind = (word: string) => !/[-.]/.test(word);
 
-/** For a new, empty store. Most kinds never get an object, so their watches begin only with the first one. */
-export function thriftyApi(api: ApiTransport): ApiTransport {
+/** Wraps the transports of a new, empty store. Most kinds never get an object, so their watches begin only with the first one. */
+export function thriftyApi(): (api: ApiTransport) => ApiTransport {
   const uses = new Map<string, PromiseWithResolvers<void>>();
   const useOf = (kind: string) => {
     const use = uses.get(kind) ?? Promise.withResolvers();
@@ -17,7 +17,7 @@ export function thriftyApi(api: ApiTransport): ApiTransport {
   };
   // Events are recorded without a request.
   useOf("events").resolve();
-  return {
+  return (api) => ({
     ...api,
     async request(request, signal) {
       const { method, path } = request;
@@ -31,5 +31,5 @@ export function thriftyApi(api: ApiTransport): ApiTransport {
       await untilAborted(useOf(kind).promise, signal).catch(() => {});
       if (!signal.aborted) yield* api.watch(request, signal);
     },
-  };
+  });
 }

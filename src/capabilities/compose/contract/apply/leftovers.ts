@@ -5,6 +5,7 @@ import { chooseLeftovers } from "#api/requests/apply-object.ts";
 import { withoutNeededValues } from "#api/requests/find-needed-values.ts";
 import { formatPlainName, readObject } from "#api/requests/plain-objects.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { isNamesake } from "#api/rules/manifests/manifest-object.ts";
 import type { SendRequest } from "#api/send-request.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
 import { warn } from "#api/typed-requests.ts";
@@ -30,7 +31,7 @@ export async function findLeftovers(
   explain: (line: string) => void,
 ): Promise<Leftovers> {
   const listed = await listProjectObjects(session, namespace, selector);
-  const present = listed.filter((live) => wanted.some(({ kind, metadata }) => isNamed(live, kind, metadata.name)));
+  const present = listed.filter((live) => wanted.some((object) => isNamesake(live, object)));
   const leftovers = chooseLeftovers(listed, present, fieldManager, session.io);
   const { remove, retire } = await divideLeftovers(session.request, leftovers, wanted, explain);
   return { remove: await withoutNeededValues(session.request, remove, explain), retire };
@@ -68,8 +69,4 @@ async function listProjectObjects(session: RequestSession, namespace: string, se
   if (hidden !== undefined)
     warn(session.io, `kinds that you may not list are not pruned, such as ${resourceOfKind(hidden)}`);
   return lists.flatMap((list) => list ?? []);
-}
-
-function isNamed(live: PlainObject, kind: string, name: string | undefined): boolean {
-  return live.kind === kind && live.metadata.name === name;
 }

@@ -1,13 +1,19 @@
 /** Decides about the objects that a Project owns: those of its retired services, and the files of its revisions. Pure. */
 
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { isSpared } from "#api/rules/manifests/plan-prune.ts";
+import { findMainFailure } from "#capabilities/rollouts/contract/failure-text.ts";
 import { projectVersionOf } from "#capabilities/rollouts/contract/projects/board-copies.ts";
 import type { Project } from "#capabilities/rollouts/contract/projects/project.ts";
 import { listGlobalServices, type ProjectRevision } from "#capabilities/rollouts/contract/projects/revisions.ts";
 import type { RolloutStatus } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { reportMs } from "#controllers/daemon-set/board-pasts.ts";
 import { availableInMs } from "#controllers/pod-availability.ts";
+import { hasRetiredSelector } from "#previous-release/contract/retired-selector.ts";
 import { appNameLabel, keptSecretType } from "../../contract/annotations.ts";
 import { balancesOverBoards } from "../../contract/retirement.ts";
 
@@ -22,13 +28,10 @@ export interface ProjectFacts {
   readonly nowMs: number;
 }
 
-/** Time for a board that has returned to report its pods, which the leader has made Ready again. */
-const reportMs = 10_000;
-
-export type Fate = "keep" | "release" | "delete";
+export type Fate = "keep" | "retire" | "release" | "delete";
 
 export function planOwnedObjects<T extends ApiObject>(facts: ProjectFacts, owned: readonly T[]): Map<T, Fate> {
-  const { project, revisions, jobs } = facts;
+  const { project, revisions } = facts;
   const used = listUsedRevisions(facts);
   const decide = (object: ApiObject): Fate => {
     const { kind, metadata } = object;
@@ -43,16 +46,38 @@ export function planOwnedObjects<T extends ApiObject>(facts: ProjectFacts, owned
     // The ports of a service that has become global go with its Deployment.
     const replicas = owned.find((each) => each.kind === "Deployment" && each.metadata.name === service);
     if (replicas !== undefined && balancesOverBoards(object)) return decide(replicas);
-    const isWorkload = kind === "DaemonSet" || kind === "Deployment";
-    const isListed = project.spec.services.some(
-      (entry) => entry.name === service && (!isWorkload || entry.kind === kind),
-    );
-    if (isListed || (!isWorkload && jobs.includes(service))) return "release";
+    if (isListed(facts, object)) return "release";
     const needs = ({ template, replicated }: ProjectRevision) =>
       (kind === "Deployment" ? replicated : listGlobalServices(template)).some(({ name }) => name === service);
-    return used === undefined || used.some(needs) ? "keep" : "delete";
+    if (used !== undefined && !used.some(needs)) return "delete";
+    return kind === "DaemonSet" && !hasRetiredSelector(object as DaemonSet) ? "retire" : "keep";
   };
   return new Map(owned.map((object) => [object, decide(object)]));
+}
+
+/** Chooses, among the objects with the Project's label, those of the global services that a failed revision has added. */
+export function chooseUndone<T extends ApiObject>(facts: ProjectFacts, labelled: readonly T[]): T[] {
+  const { revisions, status } = facts;
+  if (status === undefined || (status.phase !== "Undone" && status.undoing === undefined)) return [];
+  const listServices = (wanted: string | undefined) => {
+    const revision = revisions.find(({ version }) => version === wanted);
+    return new Set(revision && listGlobalServices(revision.template).map(({ name }) => name));
+  };
+  const added = listServices(findMainFailure(status)?.version).difference(listServices(status.good));
+  return labelled.filter(
+    (object) =>
+      added.has(object.metadata.labels?.[appNameLabel] ?? "") &&
+      !isListed(facts, object) &&
+      !isSpared(object as PlainObject),
+  );
+}
+
+function isListed({ project, jobs }: ProjectFacts, { kind, metadata }: ApiObject): boolean {
+  const service = metadata.labels?.[appNameLabel] ?? "";
+  const entries = project.spec.services.filter(({ name }) => name === service);
+  return kind === "DaemonSet" || kind === "Deployment"
+    ? entries.some((entry) => entry.kind === kind)
+    : entries.length > 0 || jobs.includes(service);
 }
 
 /** Lists the revisions whose version a board runs, or may have to run. Undefined if one of them is not known. */

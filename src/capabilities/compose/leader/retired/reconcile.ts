@@ -1,4 +1,7 @@
-/** Deletes what a Project owns when no revision needs it, and releases a retired service that the Project lists again. */
+/**
+ * Retires the services that a failed revision has added, deletes what a Project owns when no revision needs it, and releases
+ * a retired service that the Project lists again.
+ */
 
 import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
 import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
@@ -14,6 +17,7 @@ import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import type { AnyResource, Resource } from "#api/resource.ts";
 import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { listProjectKeys } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { type Project, projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { readProjectRevision } from "#capabilities/rollouts/contract/projects/revisions.ts";
 import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
@@ -24,8 +28,10 @@ import { objectKey } from "#client/object-cache.ts";
 import { indexByControllerUid } from "#controllers/indexes.ts";
 import { epochMs } from "#lib/dates.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
-import { measureUntilSettled, planOwnedObjects } from "./plan.ts";
+import { buildRetiredSelectorPatch } from "#previous-release/contract/retired-selector.ts";
+import { appNameLabel } from "../../contract/annotations.ts";
+import { referToProject } from "../../contract/retirement.ts";
+import { chooseUndone, measureUntilSettled, planOwnedObjects } from "./plan.ts";
 
 /** In the order of their deletion. A Service may follow the fate of its Deployment. */
 const ownedResources: readonly AnyResource[] = [
@@ -41,12 +47,9 @@ const ownedResources: readonly AnyResource[] = [
 /** Debounce time for the pods of a rollout. */
 const gatherMs = 1_000;
 
-const listKeysBy = (label: string) => (object: ApiObject) => {
-  const name = object.metadata.labels?.[label];
-  return name === undefined ? [] : [`${object.metadata.namespace}/${name}`];
-};
-const listKeysOfPod = listKeysBy(podProjectLabel);
-const listKeysOfJob = listKeysBy(projectLabel);
+function listKeysOfPod({ metadata: { namespace, labels } }: ApiObject): string[] {
+  return labels?.[podProjectLabel] === undefined ? [] : [`${namespace}/${labels[podProjectLabel]}`];
+}
 
 function listOwnerKeys({ object }: { readonly object: ApiObject }): string[] {
   const owner = controllerOf(object);
@@ -59,12 +62,17 @@ export function retiredServicesController(context: ControllerContext): Controlle
   const { client, informers, clock } = context;
   const projects = informers.for(projectResource).cache;
   const pods = informers.for(podResource).cache.indexBy(listKeysOfPod);
-  const jobs = informers.for(jobResource).cache.indexBy(listKeysOfJob);
+  const jobs = informers.for(jobResource).cache.indexBy(listProjectKeys);
   const listOwned = <T extends ApiObject>(resource: Resource<T>, { metadata }: Project) =>
     informers
       .for(resource)
       .cache.indexBy(indexByControllerUid)
       .get(metadata.uid ?? "");
+
+  const labelled = ownedResources.map((resource) => ({
+    resource,
+    byProject: informers.for(resource).cache.indexBy(listProjectKeys),
+  }));
 
   function planChanges(project: Project) {
     const key = objectKey(project);
@@ -81,6 +89,8 @@ export function retiredServicesController(context: ControllerContext): Controlle
     };
     const fates = planOwnedObjects(facts, [...owned.keys()]);
     const changes = Array.from(owned, ([object, resource]) => ({ object, resource, fate: fates.get(object) }));
+    for (const { resource, byProject } of labelled)
+      for (const object of chooseUndone(facts, byProject.get(key))) changes.push({ object, resource, fate: "retire" });
     const hasRetired = changes.some(({ object }) => object.metadata.labels?.[appNameLabel] !== undefined);
     const delayMs = hasRetired ? measureUntilSettled(facts) : undefined;
     const outcome: Outcome = delayMs ? { kind: "after", delayMs } : done;
@@ -94,11 +104,14 @@ export function retiredServicesController(context: ControllerContext): Controlle
     if (changes.length === 0) return outcome;
     // An apply writes the Project first, but the caches of the other kinds may be ahead of this one.
     const project = await client.find(projectResource, cached.metadata, signal);
-    for (const { object, resource, fate } of project === undefined ? [] : planChanges(project).changes) {
-      const { uid, ownerReferences = [] } = object.metadata;
-      const metadata = { uid, ownerReferences: ownerReferences.filter(({ controller }) => !controller) };
+    if (project === undefined) return outcome;
+    for (const { object, resource, fate } of planChanges(project).changes) {
+      const { uid, ownerReferences: all = [] } = object.metadata;
+      const others = all.filter(({ controller }) => !controller);
+      const metadata = { uid, ownerReferences: fate === "release" ? others : [...others, referToProject(project)] };
+      const selector = object.kind === "DaemonSet" && buildRetiredSelectorPatch(fate !== "release");
       if (fate === "delete") await client.remove(resource, object, { propagationPolicy: "Background" }, signal);
-      else await client.mergePatch(resource, object.metadata, { metadata }, signal);
+      else await client.mergePatch(resource, object.metadata, { metadata, ...selector }, signal);
     }
     return outcome;
   }
@@ -113,7 +126,7 @@ export function retiredServicesController(context: ControllerContext): Controlle
         watch(informers.for(resource), listOwnerKeys),
       ),
       watch(informers.for(podResource), ({ object }) => listKeysOfPod(object), gatherMs),
-      watch(informers.for(jobResource), ({ object }) => listKeysOfJob(object)),
+      watch(informers.for(jobResource), ({ object }) => listProjectKeys(object)),
     ],
     reconcile,
   });

@@ -53,7 +53,8 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
     ([key, problem]) =>
       !open.has(key) && problem.goneMs === undefined && shouldAlertReceiver(receiver, key, problem, view),
   );
-  const problemAgeMs = ([, { firstSeenMs }]: Entry) => monotonicMs - firstSeenMs;
+  const problemAgeMs = ([, { firstSeenMs, heldUntilMs = firstSeenMs }]: Entry) =>
+    monotonicMs - Math.max(firstSeenMs, heldUntilMs);
   const due =
     silenceMs <= 0 && waiting.some((each) => problemAgeMs(each) >= lastsMs)
       ? waiting.filter((each) => problemAgeMs(each) >= joinsMs)

@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { label } from "#agent/pod/observed-pod.ts";
 import { addedVariables } from "#api/rules/added-variables.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import {
   announcement,
   type RolloutBench,
@@ -48,7 +49,7 @@ function putCopy(stamped: Texts = {}): void {
   bench.board.voter.put({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { LIMIT: "3", ...stamped } });
 }
 
-function send(wanted: Texts, stamped: Texts = {}, object = "configmap/settings"): void {
+function send(wanted: Texts, stamped: Texts = {}, object = "configmap/settings", more = {}): void {
   const toOwn = (texts: Texts) =>
     Object.fromEntries(Object.entries(texts).map(([key, value]) => [`${object} ${key}`, { value, field: "data" }]));
   const ownValues = { objects: { [object]: JSON.stringify(wanted) }, wanted: toOwn(wanted), stamped: toOwn(stamped) };
@@ -56,7 +57,7 @@ function send(wanted: Texts, stamped: Texts = {}, object = "configmap/settings")
     apiVersion: "v1",
     kind: "Secret",
     metadata: { name: "daemonsets:sensor", namespace: "default" },
-    ownValues,
+    ownValues: { ...ownValues, ...more },
   });
 }
 
@@ -161,6 +162,25 @@ it("does not blame a value for the code that comes right after it, and keeps it 
   await bench.pass(2 * steadyMs);
   expect([bench.images(), variables()]).toEqual([["sensor:1"], "LIMIT=2"]);
 });
+
+it.each(["before", "after"])(
+  "does not return to a value that is known as stolen %s the next one fails",
+  async (when) => {
+    await start();
+    send({ LIMIT: "1" });
+    await runs("LIMIT=1");
+    await bench.pass(steadyMs + 10_000);
+    if (when === "after") {
+      send({ LIMIT: "bad" });
+      await bench.until("it is taken back", isBlamed);
+    }
+    send({ LIMIT: "bad" }, {}, undefined, {
+      stolen: [{ id: "configmap/settings LIMIT", digest: contentVersion("1") }],
+    });
+    await bench.pass(3 * steadyMs);
+    expect([variables(), isBlamed(), behind()]).toEqual(["", false, []]);
+  },
+);
 
 it("takes back a value that cuts its link", async () => {
   await start({ container: { securityContext: { capabilities: { add: ["NET_ADMIN"] } } } });

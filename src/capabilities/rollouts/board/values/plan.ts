@@ -1,6 +1,7 @@
 /** Decides which of its own values a board gives a workload: it tries new ones, and takes back those that fail. Pure. */
 
 import { z } from "zod";
+import { contentVersion } from "#lib/content-version.ts";
 import { sameJson } from "#lib/same-json.ts";
 import {
   type OwnValues,
@@ -92,7 +93,7 @@ function findTarget({ good, trial, refused }: ValuesState, sent: SentValues | un
 }
 
 export function planValues(before: ValuesState, facts: ValuesFacts): ValuesState {
-  const judged = judgeTrial(withoutPastRefusals(before, facts), facts);
+  const judged = judgeTrial(withoutPastRefusals(withoutStolenValues(before, facts), facts), facts);
   const state = withoutPastRefusals(judged, facts);
   const values = findTarget(state, facts.sent);
   const isDue = facts.mayRestart && listDueValues(state, facts.sent).length > 0;
@@ -103,6 +104,20 @@ export function planValues(before: ValuesState, facts: ValuesFacts): ValuesState
   // The time keeps a board that has lost this state from repeating a number.
   const serial = Math.max(Math.floor(facts.nowMs), ...Object.values(before.serials).map((last) => last + 1));
   return { ...next, serials: { ...before.serials, ...Object.fromEntries(changed.map((id) => [id, serial])) } };
+}
+
+/** The board never returns to a stolen value. Its replacement counts as good, and so stays even if the service fails. */
+function withoutStolenValues(state: ValuesState, { sent }: ValuesFacts): ValuesState {
+  const { good, trial, refused } = state;
+  const isStolen = ([id]: [string, unknown]) =>
+    sent?.stolen?.some((each) => each.id === id && each.digest === contentVersion(good[id]?.value ?? "")) === true;
+  const isSafe = (entry: [string, unknown]) => !isStolen(entry);
+  const replacements = Object.entries(trial?.values ?? good).filter(isStolen);
+  return {
+    ...state,
+    good: Object.fromEntries([...Object.entries(good).filter(isSafe), ...replacements]),
+    refused: Object.fromEntries(Object.entries(refused).filter(isSafe)),
+  };
 }
 
 function withoutPastRefusals(state: ValuesState, { sent, pods }: ValuesFacts): ValuesState {

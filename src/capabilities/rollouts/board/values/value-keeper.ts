@@ -8,7 +8,6 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { containersOf, isPodActive } from "#api/kinds/pod-state.ts";
 import type { PodStatus } from "#api/kinds/pod-status.ts";
 import { addedSourcesSchema } from "#api/rules/added-variables.ts";
-import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { epochMs } from "#lib/dates.ts";
@@ -20,6 +19,7 @@ import { isRefusal } from "../../contract/not-now.ts";
 import { hasStopQuestion } from "../../contract/not-now-names.ts";
 import { buildOwnValuesCondition, nameSentValues, type SentValues } from "../../contract/values/own-values.ts";
 import { askContainer, limitOf, WaitRecord } from "../ask-container.ts";
+import { withSiblings } from "../pod-groups.ts";
 import {
   type BoardValues,
   layOverObjects,
@@ -182,12 +182,8 @@ export class ValueKeeper {
     const readsDue = (pod: Pod) =>
       containersOf(pod).some((each) => listReadValues(pod, each, own?.added ?? [], due).length > 0);
     const restarting = due.length === 0 ? [] : this.#podsOf(key).filter(readsDue);
-    const projectOf = ({ metadata }: Pod) =>
-      `${metadata.namespace}/${metadata.labels?.[podProjectLabel] ?? metadata.uid}`;
-    const projects = new Set(restarting.map(projectOf));
-    return Array.from(this.#pods.values())
-      .flat()
-      .filter((pod) => projects.has(projectOf(pod)) && hasStopQuestion(pod));
+    const all = Array.from(this.#pods.values()).flat();
+    return [...new Set(restarting.flatMap((pod) => withSiblings(pod, all)))].filter(hasStopQuestion);
   }
 
   /** Returns why the due change must wait; undefined if it need not. */

@@ -22,15 +22,13 @@ export function ignoreForbidden(error: unknown): undefined {
   if (!isForbidden(error)) throw error;
 }
 
-/** `workloads` read the value. Those in `rolledOut` have got a new template for it, and have said so. */
+/** `workloads` read the value. */
 export async function announceChange(
   session: ObjectSession,
   workloads: readonly PlainObject[],
   selector: string,
-  rolledOut: ReadonlySet<PlainObject> = new Set(),
 ): Promise<void> {
-  for (const workload of workloads)
-    if (!rolledOut.has(workload)) session.io.out(`${describeChange(workload, selector)}\n`);
+  for (const workload of workloads) session.io.out(`${describeChange(workload, selector)}\n`);
   if (workloads.every((workload) => readBoardPins(workload).size === 0)) return;
   const boards = await readBoards(session);
   for (const warning of new Set(workloads.flatMap((each) => describePinnedValues(each, selector, boards) ?? [])))

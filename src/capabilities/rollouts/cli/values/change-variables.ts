@@ -1,6 +1,8 @@
 /** `bramble values set` and `unset` for the variables of an application. They plan as the dashboard's form does. */
 
+import { pathOfObject } from "#api/api-path.ts";
 import { type ObjectChange, planWorkloadChange } from "#api/requests/object-change.ts";
+import { readObject } from "#api/requests/plain-objects.ts";
 import { findGroup } from "#api/rules/applications/application-ref.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { listContainers } from "#api/rules/template-containers.ts";
@@ -11,7 +13,6 @@ import { UsageError } from "#lib/errors.ts";
 import { decodeUtf8 } from "../../contract/values/family.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { ValueChanges } from "../../contract/values/value-change.ts";
-import { hasStampedValues } from "../../contract/variables/describe-effects.ts";
 import { type Application, findOrigins } from "../../contract/variables/list-variables.ts";
 import {
   decideVariable,
@@ -54,36 +55,37 @@ export async function changeVariables(
       return { object, edit, decision };
     });
   });
-  const time = new Date(session.io.nowMs()).toISOString();
   const updates = new Map<PlainObject, Update[]>();
   const written = new Set<string>();
-  const send = async (change: ObjectChange, note = "") => {
+  const send = async (change: ObjectChange) => {
     const shown = await sendChange(session, change);
     if (shown === undefined) return;
     // Several variables may change one object.
-    if (change.type !== "update" || !written.has(shown)) session.io.out(`${shown} ${outcomes[change.type]}${note}\n`);
+    if (change.type !== "update" || !written.has(shown)) session.io.out(`${shown} ${outcomes[change.type]}\n`);
     written.add(shown);
   };
   for (const step of steps) {
     const ref = step.decision.stored?.ref;
     const absent = ref && { ...ref, namespace: session.namespace ?? "", base: undefined, variants: [] };
     const family = ref && (families.get(formatValuesRef(ref)) ?? absent);
-    for (const change of planVariable({ ...step, family, time })) {
+    for (const change of planVariable({ ...step, family })) {
       if (change.type === "update" && change.target.kind === step.object.kind)
         updates.set(step.object, [...(updates.get(step.object) ?? []), change]);
       else await send(change);
     }
     if (step !== steps.at(-1)) families = await readVariableSources(session);
   }
-  const rolledOut = new Set<PlainObject>();
-  for (const [workload, own] of updates) {
-    const note = workload.kind === "CronJob" || hasStampedValues(workload) ? "" : rolloutNote;
-    if (note !== "") rolledOut.add(workload);
-    await send(combineUpdates(workload, own), note);
-  }
+  for (const [workload, own] of updates) await send(combineUpdates(workload, own));
   if (written.size > 0) {
     for (const warning of new Set(steps.flatMap(listWarnings))) session.io.err(`Warning: ${warning}\n`);
-    return announceChange(session, [...new Set(steps.map(({ object }) => object))], selector, rolledOut);
+    // A workload that has just got the annotation for restarts must be described with it.
+    const read = (object: PlainObject) =>
+      updates.has(object) ? readObject(session.request, pathOfObject(object)) : object;
+    return announceChange(
+      session,
+      await Promise.all(Array.from(new Set(steps.map(({ object }) => object)), read)),
+      selector,
+    );
   }
   const isRemoval = steps.some(({ edit }) => edit.text === undefined);
   session.io.out(`unchanged: these boards have ${isRemoval ? "no such value of their own" : "these values already"}\n`);
@@ -91,20 +93,14 @@ export async function changeVariables(
 
 /** The effects beyond the chosen boards and containers, which the dashboard's form also tells. */
 function listWarnings({ object, edit, decision }: Pick<VariablePlanInput, "object" | "edit" | "decision">): string[] {
-  const { stored, moved } = decision;
-  // Each Compose service has objects of its own, and an apply keeps what has moved.
+  const { stored } = decision;
+  // Each Compose service has objects of its own.
   if (stored === undefined || findGroup(object.metadata)?.type === "compose") return [];
   const source = formatKindAndName(stored.ref.kind, stored.ref.name);
-  if (mayBeShared(object, edit, stored.ref)) return [`other containers that read ${source} get this change, too`];
-  if (moved === undefined) return [];
-  return [
-    `${edit.name} has moved to ${source}: make the same change in your manifest or chart, or its next apply fails`,
-  ];
+  return mayBeShared(object, edit, stored.ref) ? [`other containers that read ${source} get this change, too`] : [];
 }
 
 const outcomes = { create: "created", update: "changed", delete: "deleted" };
-
-const rolloutNote = ": this rolls out to all boards, and later values restart only their own boards";
 
 /** Returns the containers that have the variable, or for a new one the only container. Throws `UsageError`. */
 function chooseContainers(

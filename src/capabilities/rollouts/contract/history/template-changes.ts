@@ -7,6 +7,7 @@ import type { RevisionTemplate } from "#api/rules/workload-revisions.ts";
 import { podTargets } from "#api/services/pod-targets.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { retiredLabel } from "#previous-release/contract/retired-selector.ts";
 import { contentAnnotation } from "../annotations.ts";
 import { stampAnnotation } from "../values/stamped-copies.ts";
 
@@ -106,6 +107,7 @@ function listParts(value: unknown): ReadonlyMap<string, unknown> | undefined {
 function describeDifference({ path, before, after }: Difference, hasSeveralContainers: boolean): string {
   const verb = before === undefined ? "added" : after === undefined ? "removed" : "changed";
   if (path.at(-1) === restartedAtKey) return after === undefined ? "restart undone" : "restarted";
+  if (path.at(-1) === retiredLabel) return "returns to the project";
   if (path.at(-1) === stoppedLabel) return after === undefined ? "started" : "stopped";
   const [top, list, container, ...field] = path;
   if ((list !== "containers" && list !== "initContainers") || container === undefined)

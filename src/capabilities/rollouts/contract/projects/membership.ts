@@ -7,6 +7,7 @@ import { composeProjectLabel } from "#api/rules/applications/application-ref.ts"
 interface Marked {
   readonly kind?: string | undefined;
   readonly metadata: {
+    readonly namespace?: string | undefined;
     readonly labels?: Readonly<Record<string, string>> | undefined;
     readonly annotations?: Readonly<Record<string, string>> | undefined;
   };
@@ -48,3 +49,9 @@ const turnAnnotation = "bramble.io/turn";
 
 /** `ends` are uids. It is written before any of them is deleted. */
 export const turnOrder = defineJsonAnnotation(turnAnnotation, z.object({ ends: z.array(z.string()) }));
+
+/** Returns the key of the Project that an applied object's label names. */
+export function listProjectKeys({ metadata }: Marked): string[] {
+  const name = metadata.labels?.[composeProjectLabel];
+  return name === undefined ? [] : [`${metadata.namespace}/${name}`];
+}

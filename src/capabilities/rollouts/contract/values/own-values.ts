@@ -35,9 +35,14 @@ export const sentValuesSchema = z.object({
     wanted: ownValuesSchema,
     /** Those that the stamped copies of the oldest pod contain. */
     stamped: ownValuesSchema,
+    /** The `contentVersion` of each earlier value that was stolen with a board, and has been replaced. */
+    stolen: z.array(z.object({ id: z.string(), digest: z.string() })).optional(),
   }),
 });
 export type SentValues = z.infer<typeof sentValuesSchema>["ownValues"];
+
+/** Returns the keys and digests of a Secret's earlier values that were stolen with a board. */
+export type ListStolen = (secret: Values) => readonly (readonly [key: string, digest: string])[];
 
 /** Names that object for a pod's workload; undefined if the pod has no stamped values. No Secret can have this name. */
 export function nameSentValues(pod: Pod): string | undefined {

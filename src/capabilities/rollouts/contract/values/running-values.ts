@@ -4,6 +4,7 @@ import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
+import { isNamesake } from "#api/rules/manifests/manifest-object.ts";
 import { valuesDifferAnnotation } from "../annotations.ts";
 import { type FindValues, listStampedUses, readStampedFamily, resolveStamp, valuesRecord } from "./stamped-copies.ts";
 import { namesBoards, variantBaseName } from "./variant.ts";
@@ -11,7 +12,7 @@ import { namesBoards, variantBaseName } from "./variant.ts";
 /** Returns one namespace's objects, in which each ConfigMap or Secret that a workload has undone has its earlier content. */
 export function withRunningValues(objects: readonly ApiObject[]): readonly ApiObject[] {
   const values = objects.filter((each) => isSecret(each) || isConfigMap(each));
-  const find: FindValues = (kind, name) => values.find((each) => isNamed(each, kind, name));
+  const find: FindValues = (kind, name) => values.find((each) => isNamesake(each, { kind, metadata: { name } }));
   let result = objects;
   for (const workload of objects.filter(({ metadata }) => metadata.annotations?.[valuesDifferAnnotation])) {
     const state = objects.find(
@@ -43,8 +44,4 @@ export function withRunningValues(objects: readonly ApiObject[]): readonly ApiOb
     }
   }
   return result;
-}
-
-function isNamed(object: ApiObject, kind: string, name: string): boolean {
-  return object.kind === kind && object.metadata.name === name;
 }

@@ -14,6 +14,8 @@ import { ownValue } from "#lib/own-value.ts";
 export const nodesAnnotation = "bramble.io/nodes";
 /** On a workload: `"true"` restarts the pods whose values have changed. */
 export const restartAnnotation = "bramble.io/restart-on-change";
+/** Set by `bramble values set` beside a new `bramble.io/restart-on-change`, until the leader has read it: selects the boards whose pods must restart. */
+export const outdatedBoardsAnnotation = "bramble.io/outdated-boards";
 export const hostnameLabel = "kubernetes.io/hostname";
 
 export type ValuesKind = "ConfigMap" | "Secret";
@@ -91,6 +93,12 @@ export function namesBoards(variant: Pick<Values, "metadata">): boolean {
 export function selectsBoard(variant: Pick<Values, "metadata">, { name, labels }: Board): boolean {
   const selection = variantSelection(variant);
   return selection !== undefined && matchesRequirements(selection.requirements, { ...labels, [hostnameLabel]: name });
+}
+
+/** An empty selector stands for all boards. */
+export function matchesSelector(selector: string, board: Board): boolean {
+  const metadata = { name: "", labels: { [variantOfLabel]: "" }, annotations: { [nodesAnnotation]: selector } };
+  return selector === "" || selectsBoard({ metadata }, board);
 }
 
 export function toBoard({ metadata: { name, labels } }: Pick<Values, "metadata">): Board {

@@ -2,10 +2,9 @@
 
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { variantOfLabel } from "#api/rules/variant-label.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { stampsValues } from "../annotations.ts";
-import { type Board, listNamedBoards, nodesAnnotation, selectsBoard } from "../values/variant.ts";
+import { type Board, listNamedBoards, matchesSelector } from "../values/variant.ts";
 import { allBoards } from "./plan-value.ts";
 
 export function hasStampedValues({ kind, metadata, spec }: PlainObject): boolean {
@@ -30,10 +29,8 @@ export function describePinnedValues(
   known: readonly Board[] = [],
 ): string | undefined {
   if (listNamedBoards(selector) !== undefined) return undefined;
-  const metadata = { name: "", labels: { [variantOfLabel]: "" }, annotations: { [nodesAnnotation]: selector } };
-  const pinned = Array.from(readBoardPins(workload).keys()).filter(
-    (name) =>
-      selector === allBoards || selectsBoard({ metadata }, known.find((board) => board.name === name) ?? { name }),
+  const pinned = Array.from(readBoardPins(workload).keys()).filter((name) =>
+    matchesSelector(selector, known.find((board) => board.name === name) ?? { name }),
   );
   if (pinned.length === 0) return undefined;
   return `Pinned boards keep their earlier values until you unpin them: ${formatBoardNames(pinned)}.`;

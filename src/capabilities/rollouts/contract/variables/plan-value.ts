@@ -29,11 +29,8 @@ export function planValue(family: NamedFamily, { key, selector, text }: ValueEdi
   return [...(isMissing ? [planCreation(family, {})] : []), ...planVariantValue(family, { key, selector, text })];
 }
 
-/**
- * Like `planValue`, for a key that no pod reads yet. The other boards get `general`. Values that variants still have
- * from an earlier use of the key are removed.
- */
-export function planFirstValue(family: NamedFamily, edit: ValueEdit, general?: string): readonly ObjectChange[] {
+/** Like `planValue`, for a key that no pod reads yet. Values that it still has from an earlier use are removed. */
+export function planFirstValue(family: NamedFamily, edit: ValueEdit): readonly ObjectChange[] {
   const { key, selector } = edit;
   const leftovers = family.variants
     .filter((variant) => dataEntries(variant).has(key) && !isSameSelector(variantSelectorText(variant), selector))
@@ -42,8 +39,7 @@ export function planFirstValue(family: NamedFamily, edit: ValueEdit, general?: s
       return planVariantValue({ ...family, variants: [variant] }, removal);
     });
   if (selector === allBoards) return [...planBaseValue(family, key, edit.text), ...leftovers];
-  const isEmpty = family.base === undefined && general === undefined;
-  const base = isEmpty ? [planCreation(family, {})] : planBaseValue(family, key, general);
+  const base = family.base === undefined ? [planCreation(family, {})] : planBaseValue(family, key, undefined);
   return [...base, ...leftovers, ...planVariantValue(family, edit)];
 }
 

@@ -5,7 +5,6 @@ import { planWorkloadChange } from "#api/requests/object-change.ts";
 import { type AddedSource, addedVariables, listAddedSources } from "#api/rules/added-variables.ts";
 import { findGroup } from "#api/rules/applications/application-ref.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import {
   escapeDollars,
   listContainers,
@@ -21,7 +20,13 @@ import { sameJson } from "#lib/same-json.ts";
 import type { ValuesRef } from "../values/stamped-copies.ts";
 import { formatValuesRef } from "../values/stamped-copies.ts";
 import { isSameSelector } from "../values/value-change.ts";
-import { listNamedBoards, nameVariablesObject, restartAnnotation, type ValuesKind } from "../values/variant.ts";
+import {
+  listNamedBoards,
+  nameVariablesObject,
+  outdatedBoardsAnnotation,
+  restartAnnotation,
+  type ValuesKind,
+} from "../values/variant.ts";
 import { hasStampedValues } from "./describe-effects.ts";
 import { type Application, findOrigins, type Origin, readWholeReference } from "./list-variables.ts";
 import { allBoards, type NamedFamily, planFirstValue, planValue } from "./plan-value.ts";
@@ -41,8 +46,6 @@ export interface VariableDecision {
   readonly source?: VariableSource | null;
   /** The key that gets the value. */
   readonly stored?: { readonly ref: ValuesRef; readonly key: string };
-  /** The plain value that moves to that key, for the other boards. */
-  readonly moved?: string;
   /** Set if the workload's metadata must name that key, in place of its template. */
   readonly added?: AddedSource;
 }
@@ -58,21 +61,12 @@ export function decideVariable(application: Application, edit: VariableEdit): Va
   if (origin === undefined) return decideNewVariable(object, container, edit, edit.text);
   // An object that is created now would be a new revision for all boards.
   const exists = origin.stored && application.families.get(formatValuesRef(origin.stored.ref))?.base !== undefined;
-  if (keepsTemplate(object, edit) && !exists)
+  if (keepsTemplate(edit) && !exists)
     return addToOwnObject(object, edit, origin.stored?.ref.kind ?? chooseKind(object, edit));
   if (origin.stored !== undefined) return { stored: origin.stored };
-  const { value = "", valueFrom } = origin.variable ?? {};
-  const plain = unescapeDollars(value);
   // The form shows a value with references as it is written, so its new text is not escaped.
-  if (edit.selector === allBoards)
-    return { source: { value: plain === undefined ? edit.text : escapeDollars(edit.text) } };
-  if (plain === undefined || valueFrom !== undefined)
-    throw new UsageError(`${edit.name} is computed for each pod, so it cannot be set for some boards only.`);
-  if (object.metadata.annotations?.[sourceAnnotation] !== undefined)
-    throw new UsageError(
-      `${edit.name} is written in a manifest from git. Move it to a ConfigMap in the repository first. Boards can then have their own values.`,
-    );
-  return { ...referToOwnObject(object, edit, "ConfigMap"), moved: plain };
+  const hasReferences = unescapeDollars(origin.variable?.value ?? "") === undefined;
+  return { source: { value: hasReferences ? edit.text : escapeDollars(edit.text) } };
 }
 
 function decideNewVariable(
@@ -88,9 +82,12 @@ function decideNewVariable(
     .map(readWholeReference)
     .find((ref) => ref.kind === kind && ref.name === object.metadata.name);
   if (own !== undefined) return { stored: { ref: own, key: edit.name } };
-  if (keepsTemplate(object, edit)) return addToOwnObject(object, edit, kind);
-  if (edit.selector === allBoards && kind !== "Secret") return { source: { value: escapeDollars(text) } };
-  return referToOwnObject(object, edit, kind);
+  if (keepsTemplate(edit)) return addToOwnObject(object, edit, kind);
+  if (kind !== "Secret") return { source: { value: escapeDollars(text) } };
+  // The reference is optional, so that the value for all boards can be removed later.
+  const name = nameOwnObject(object, edit);
+  const valueFrom = { secretKeyRef: { name, key: edit.name, optional: true } };
+  return { source: { valueFrom }, stored: { ref: { kind, name }, key: edit.name } };
 }
 
 /** A viewer reads no variable of a Compose service. */
@@ -98,9 +95,9 @@ function chooseKind({ metadata }: PlainObject, { isSecret }: VariableEdit): Valu
   return isSecret || findGroup(metadata)?.type === "compose" ? "Secret" : "ConfigMap";
 }
 
-/** With stamped values, a variable for some boards needs no new template, which would be a revision for all. */
-function keepsTemplate(object: PlainObject, { selector }: VariableEdit): boolean {
-  return selector !== allBoards && hasStampedValues(object);
+/** A variable for some boards gets no new template, which would restart the pods of all. */
+function keepsTemplate({ selector }: VariableEdit): boolean {
+  return selector !== allBoards;
 }
 
 function addToOwnObject(object: PlainObject, edit: VariableEdit, kind: ValuesKind): VariableDecision {
@@ -119,14 +116,6 @@ function decideRemoval(object: PlainObject, edit: VariableEdit, origin: Origin |
   throw new UsageError(`No pod starts without ${edit.name}. Remove its values for groups and boards first.`);
 }
 
-/** The reference is optional, so that a variable can exist on some boards only. */
-function referToOwnObject(object: PlainObject, edit: VariableEdit, kind: ValuesKind): VariableDecision {
-  const name = nameOwnObject(object, edit);
-  const reference = { name, key: edit.name, optional: true };
-  const valueFrom = kind === "Secret" ? { secretKeyRef: reference } : { configMapKeyRef: reference };
-  return { source: { valueFrom }, stored: { ref: { kind, name }, key: edit.name } };
-}
-
 /** Whether other applications may read the ConfigMap or Secret, too. */
 export function mayBeShared(object: PlainObject, edit: VariableEdit, { name }: ValuesRef): boolean {
   return name !== object.metadata.name && name !== nameOwnObject(object, edit);
@@ -138,8 +127,7 @@ function nameOwnObject({ metadata, spec }: PlainObject, { container }: VariableE
 
 /**
  * Whether the workload must begin to restart pods for changed values. With stamped values, it needs that only for boards
- * that join or leave a group. Without, its pods have no record of their values, so they all restart once. A CronJob's
- * next pod gets the values anyway.
+ * that join or leave a group. A CronJob's next pod gets the values anyway.
  */
 export function needsRestartAnnotation(
   object: PlainObject,
@@ -158,15 +146,12 @@ export interface VariablePlanInput {
   readonly decision: VariableDecision;
   /** The ConfigMap or Secret of `decision.stored`. */
   readonly family: NamedFamily | undefined;
-  /** The time to note if all pods must restart. */
-  readonly time: string;
 }
 
-/** The values come first, so that the new pods find them. */
-export function planVariable(input: VariablePlanInput): readonly ObjectChange[] {
-  const { object, edit, decision, time } = input;
+/** The `values` come first, so that the new pods find them. */
+export function planVariable(input: VariablePlanInput, values = planStoredValue(input)): readonly ObjectChange[] {
+  const { object, edit, decision } = input;
   const { source, added } = decision;
-  const values = planStoredValue(input);
   const removesNothing = edit.text === undefined && values.length === 0;
   const isAnnotated = !removesNothing && needsRestartAnnotation(object, edit.selector, decision);
   // The values may be stored already, by an attempt that failed before it changed the workload.
@@ -175,19 +160,20 @@ export function planVariable(input: VariablePlanInput): readonly ObjectChange[] 
     if (source !== undefined) setVariable(requireContainer(current, edit.container), edit.name, source);
     if (added === undefined && !isAnnotated) return current;
     const others = listAddedSources(current).filter((each) => !sameJson(each, added));
+    // The pods have no record of their values yet, so the leader cannot tell which of them lack this one.
+    const isUnrecorded = isAnnotated && source === undefined && !hasStampedValues(object);
     const annotations = {
       ...(added && addedVariables.entry([...others, added])),
       ...(isAnnotated && { [restartAnnotation]: "true" }),
+      ...(isUnrecorded && { [outdatedBoardsAnnotation]: edit.selector }),
     };
-    const restart = { template: { metadata: { annotations: { "kubectl.kubernetes.io/restartedAt": time } } } };
-    const restartsAll = source === undefined && !hasStampedValues(object);
-    return applyMergePatch(current, { metadata: { annotations }, ...(restartsAll && { spec: restart }) });
+    return applyMergePatch(current, { metadata: { annotations } });
   };
   return [...values, planWorkloadChange(object, change)];
 }
 
-function planStoredValue({ edit, decision: { source, stored, moved, added }, family }: VariablePlanInput) {
+function planStoredValue({ edit, decision: { source, stored, added }, family }: VariablePlanInput) {
   if (stored === undefined || family === undefined) return [];
   const value = { key: stored.key, selector: edit.selector, text: edit.text };
-  return source || added ? planFirstValue(family, value, moved) : planValue(family, value);
+  return source || added ? planFirstValue(family, value) : planValue(family, value);
 }

@@ -7,7 +7,7 @@ import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { variantOfLabel } from "#api/rules/variant-label.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { ownValue } from "#lib/own-value.ts";
-import { runsPreviousRelease } from "#previous-release/contract/runs-previous-release.ts";
+import { explainUnappliedValue } from "#previous-release/contract/unapplied-value.ts";
 import { valuesDifferAnnotation } from "../annotations.ts";
 import type { RolloutStatus } from "../rollout-state.ts";
 import { listPodUses } from "../values/added-variables.ts";
@@ -141,8 +141,7 @@ function explainOwn({ name }: ValueRow, pod: Pod, node: Node): string {
   const behind = Object.entries(readOwnValuesReport(pod)?.behind ?? {});
   const [, reported] = behind.find(([id]) => name.endsWith(splitValueId(id).key)) ?? [];
   if (reported !== undefined) return reported;
-  if (runsPreviousRelease(node)) return "waits for the board's upgrade, and then for the service's next update";
-  return isNodeReady(node) ? "is on its way to the board" : offline;
+  return explainUnappliedValue(node) ?? (isNodeReady(node) ? "is on its way to the board" : offline);
 }
 
 function explainRevision(workload: PlainObject, node: Node, { status }: Running): string {

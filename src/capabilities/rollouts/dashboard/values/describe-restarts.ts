@@ -45,7 +45,8 @@ function describeRestartsOn(
 ): string {
   const { object } = application;
   const { source, stored } = decision;
-  const isRestartOn = readBooleanAnnotation(object, restartAnnotation) === true;
+  const isRestartOn =
+    readBooleanAnnotation(object, restartAnnotation) === true || needsRestartAnnotation(object, selector, decision);
   if (source === undefined && stored !== undefined && hasStampedValues(object)) {
     const isImmediate = listNamedBoards(selector) !== undefined;
     return (isImmediate ? undefined : describeDelay(object)) ?? describeStampedChange(object, selector);
@@ -55,8 +56,6 @@ function describeRestartsOn(
     return "The pods whose value changes restart, although the update strategy is OnDelete. Pods of an older template keep running.";
   const delay = describeDelay(object);
   if (delay !== undefined) return delay;
-  if (needsRestartAnnotation(object, selector, decision))
-    return `${describeRollout(object)} Later changes of this variable restart only the pods whose value changes.`;
   if (source !== undefined || stored === undefined) return describeRollout(object);
   if (!isRestartOn)
     return `No pod restarts, because ${restartAnnotation} is off. Pods keep the old value until you choose Restart.`;

@@ -29,9 +29,8 @@ export function planGroupValue(input: VariablePlanInput, boards: readonly Board[
   const others = boards.map(({ name }) => name).filter((name) => !named.includes(name));
   const ownsSelector = family.variants.some((each) => isSameSelector(variantSelectorText(each), edit.selector));
   const shared = ownsSelector ? [edit.selector] : others.length > 0 ? [selectByName(others)] : [];
-  const [selector = edit.selector, ...further] = [...shared, ...named.map(boardSelector)];
-  return [
-    ...further.flatMap((each) => planValue(family, { key, selector: each, text: edit.text })),
-    ...planVariable({ ...input, edit: { ...edit, selector } }),
-  ];
+  const values = [...named.map(boardSelector), ...shared].flatMap((selector) =>
+    planValue(family, { key, selector, text: edit.text }),
+  );
+  return planVariable(input, values);
 }

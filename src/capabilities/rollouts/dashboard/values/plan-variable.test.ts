@@ -39,7 +39,7 @@ function change(application: Application, given: Partial<VariableEdit>) {
   const family =
     ref && (families.get(`configmap/${ref.name}`) ?? { ...ref, namespace: "default", base: undefined, variants: [] });
   const stored = [object, family?.base, ...(family?.variants ?? [])];
-  const entries = planVariable({ object, edit, decision, family, time: "now" }).map((planned) => {
+  const entries = planVariable({ object, edit, decision, family }).map((planned) => {
     if ("object" in planned) return [(planned.object as PlainObject).metadata.name, planned.object];
     const current = structuredClone(stored.find((each) => each?.metadata.name === planned.target.name));
     return [planned.target.name, planned.type === "update" ? planned.change(current as PlainObject) : null];
@@ -74,16 +74,13 @@ it("writes a plain variable so that the container gets the typed text", () => {
   expect(env).toEqual([{ name: "A", value: "$$(HOME)$$$" }]);
 });
 
-it("moves a plain variable to a ConfigMap, and drops the values of an earlier move", () => {
+it("leaves a plain variable in the template, and drops the values of an earlier use", () => {
   const earlier = buildFamily("web-variables", { A: "stale" }, { b1: { A: "stale" } });
   const { objects, env } = change(buildApplication({ env: [{ name: "A", value: "old" }] }, {}, earlier), {
     selector: b2,
   });
-  expect(env).toEqual([
-    { name: "A", valueFrom: { configMapKeyRef: { name: "web-variables", key: "A", optional: true } } },
-  ]);
+  expect([env, objects["web-variables"].data]).toEqual([[{ name: "A", value: "old" }], {}]);
   expect(objects).toMatchObject({
-    "web-variables": { data: { A: "old" } },
     "web-variables-b1": null,
     "web-variables-b2": { data: { A: "new" } },
     web: { metadata: { annotations: restarts } },
@@ -101,11 +98,11 @@ it("adds a variable to the application's own objects, never to a shared one", ()
   expect(Object.keys(change(own, { selector: b2 }).objects)).toEqual(["web-b2"]);
 });
 
-it("restarts all pods once if they have no record of their values, and afterwards only those whose value changes", () => {
+it("says that only the pods whose value changes restart, also the first time", () => {
   const shared = buildFamily("shared", { A: "old" }, { b1: { A: "own" } });
-  const first = change(buildApplication({ envFrom }, {}, shared), {});
-  expect(Object.values(first.objects["web"].spec.template.metadata.annotations)).toEqual(["now"]);
-  expect(first.words).toMatch(/^All pods of web restart/);
+  const first = change(buildApplication({ envFrom }, {}, shared), { selector: b2 });
+  expect(first.objects["web"].spec.template.metadata).toBeUndefined();
+  expect(first.words).toBe("The pods on b2 restart. The others keep running.");
   const later = change(buildApplication({ envFrom }, restarts, shared), {});
   expect(Object.keys(later.objects)).toEqual(["shared"]);
   expect(later.words).toBe("The pods on b2 restart. The others keep running.");
@@ -148,11 +145,7 @@ it("offers no undo that would turn a reference to another variable into plain te
   expect([undo("$(B)/x"), undo("$$(B)/x")]).toEqual([undefined, "$(B)/x"]);
 });
 
-it("refuses changes that would break a pod or a source", () => {
-  const refer = buildApplication({ env: [{ name: "A", value: "$(B)/x" }] }, {});
-  expect(() => change(refer, { selector: b2 })).toThrow("computed for each pod");
-  const fromGit = buildApplication({ env: [{ name: "A", value: "old" }] }, { "bramble.io/source": "default/farm" });
-  expect(() => change(fromGit, { selector: b2 })).toThrow("in the repository first");
+it("refuses changes that would break a pod", () => {
   const env = [{ name: "A", valueFrom: { configMapKeyRef: { name: "shared", key: "a" } } }];
   const required = buildApplication({ env }, {}, buildFamily("shared", { a: "old" }, { b2: { a: "own" } }));
   expect(() => change(required, { text: undefined })).toThrow("No pod starts without A");

@@ -39,7 +39,7 @@ export async function readPlanInput(
   const ref = decision.stored?.ref;
   const family =
     ref && (current.families.get(formatValuesRef(ref)) ?? (await readFamily(api, workload.namespace, ref)));
-  return { object: current.object, edit, decision, family, time: new Date().toISOString() };
+  return { object: current.object, edit, decision, family };
 }
 
 /** Returns the rights that a change needs, and its effects. Without `boardsWithPods`, it names no boards. Throws `UsageError`. */
@@ -52,7 +52,7 @@ export function explainVariable(
   const { namespace } = workload;
   const { object } = application;
   const decision = decideVariable(application, edit);
-  const { source, stored, moved, added } = decision;
+  const { source, stored, added } = decision;
   const resource = stored?.ref.kind === "Secret" ? "secrets" : "configmaps";
   const needs = [
     ...(source !== undefined || added !== undefined || needsRestartAnnotation(object, edit.selector, decision)
@@ -62,17 +62,7 @@ export function explainVariable(
   ];
   const effects = (
     <>
-      <p>
-        {moved !== undefined &&
-          `${edit.name} moves to the ConfigMap ${stored?.ref.name}, with its value for the other boards. `}
-        {describeRestarts(application, decision, edit.selector, boardsWithPods)}
-      </p>
-      {moved !== undefined && (
-        <p>
-          If you keep a manifest of this application, make the same change in it. Otherwise applying it fails, because
-          it still has a plain value for {edit.name}. A Compose file needs no change.
-        </p>
-      )}
+      <p>{describeRestarts(application, decision, edit.selector, boardsWithPods)}</p>
       {stored !== undefined && mayBeShared(object, edit, stored.ref) && (
         <p>
           Other applications that read the {stored.ref.kind} {stored.ref.name} get this change, too.

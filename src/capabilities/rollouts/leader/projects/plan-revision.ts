@@ -10,6 +10,7 @@ import { resolvePercent } from "#api/meta/int-or-string.ts";
 import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
 import { type BoardPin, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { placements } from "#api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { templateVersion } from "#api/rules/deployment/template-text.ts";
 import { revisionData } from "#api/rules/template-revision.ts";
@@ -117,6 +118,19 @@ function summarizeServices(group: ProjectGroup, services: readonly ServiceVersio
     const set = group.members.get(name);
     return set === undefined ? [] : (group.findTemplate(set, version) ?? set.spec.template).spec;
   });
+  // One service's toleration must not open the boards that only another one selects.
+  const groups = Map.groupBy(specs, ({ tolerations = [] }) => canonicalJson(tolerations));
+  const annotations = {
+    ...globalServices.entry([...services]),
+    ...(groups.size > 1 && placements.entry(Array.from(groups.values(), unitePlacements))),
+  };
+  const containers = specs.flatMap((spec) => spec.containers.map(({ name, image }) => ({ name, image })));
+  return podTemplateSpecSchema.parse({ metadata: { annotations }, spec: { containers, ...unitePlacements(specs) } });
+}
+
+function unitePlacements(
+  specs: readonly PodTemplateSpec["spec"][],
+): Pick<PodTemplateSpec["spec"], "affinity" | "tolerations"> {
   const terms = unique(specs.flatMap(listPlacementTerms));
   const isEverywhere = terms.some(
     ({ matchExpressions, matchFields }) => matchExpressions.length + matchFields.length === 0,
@@ -125,16 +139,12 @@ function summarizeServices(group: ProjectGroup, services: readonly ServiceVersio
   const withoutEmpty = (lists: object) =>
     Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0));
   const nodeSelectorTerms = terms.length === 0 ? [{}] : terms.map(withoutEmpty);
-  return podTemplateSpecSchema.parse({
-    metadata: { annotations: { [globalServices.key]: globalServices.text([...services]) } },
-    spec: {
-      containers: specs.flatMap(({ containers }) => containers.map(({ name, image }) => ({ name, image }))),
-      ...withoutEmpty({ tolerations: unique(specs.flatMap(({ tolerations = [] }) => tolerations)) }),
-      ...(!isEverywhere && {
-        affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
-      }),
-    },
-  });
+  return {
+    ...withoutEmpty({ tolerations: unique(specs.flatMap(({ tolerations = [] }) => tolerations)) }),
+    ...(!isEverywhere && {
+      affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+    }),
+  };
 }
 
 function listPlacementTerms({ nodeName, nodeSelector = {}, affinity }: PodTemplateSpec["spec"]) {

@@ -5,22 +5,17 @@ import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts
 import { podResource } from "#api/kinds/pod.ts";
 import { isTerminating } from "#api/kinds/pod-state.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
-import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { controllerKey, oldAndNewObjects, type Watch, watch } from "#client/define-controller.ts";
 import type { Informer } from "#client/informer.ts";
 import { indexByControllerUid } from "#controllers/indexes.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { withoutRetiredSelector } from "#previous-release/contract/retired-selector.ts";
+import { listProjectKeys } from "../../contract/projects/membership.ts";
 import { type Project, projectResource } from "../../contract/projects/project.ts";
 import { valuesRecord } from "../../contract/values/stamped-copies.ts";
 import { UnchangedPods } from "../values/stamped/unchanged-pods.ts";
 import { type OwnedObjects, ProjectGroup } from "./project-group.ts";
-
-/** Returns the key of the Project that the workload's label names. */
-export function listProjectKeys({ metadata: { namespace, labels } }: ApiObject): string[] {
-  const name = labels?.[composeProjectLabel];
-  return name === undefined ? [] : [`${namespace}/${name}`];
-}
 
 export class ProjectReader {
   readonly informer: Informer<Project>;
@@ -53,7 +48,9 @@ export class ProjectReader {
     if (project === undefined || isTerminating(project)) return undefined;
     return new ProjectGroup(
       project,
-      this.#membersOf(key).filter((set) => !isTerminating(set)),
+      this.#membersOf(key)
+        .filter((set) => !isTerminating(set))
+        .map(withoutRetiredSelector),
       this.#owned,
     );
   }

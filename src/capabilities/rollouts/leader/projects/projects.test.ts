@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
 import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
@@ -153,4 +155,46 @@ test("a service runs only on its own boards, and a Project may lose its last one
 
   await fleet.runs("");
   await fleet.is("Complete");
+});
+
+test("a failed revision is not undone if a template of the good one is gone", async () => {
+  await startShop({ db: "v1", till: "v1" });
+  const { items } = await fleet.small.client.list(controllerRevisionResource);
+  await fleet.apply({ db: "v2", till: "unready" });
+  await fleet.small.until("a board has it", () => fleet.base.reached.has("unready"));
+  for (const each of items.filter(({ metadata }) => metadata.name.startsWith("till")))
+    await fleet.small.client.remove(controllerRevisionResource, each);
+
+  await fleet.is("Stopped");
+  await fleet.small.pass(10_000);
+
+  expect((await fleet.status())?.message).toContain("does not go back, because the earlier template of till is gone");
+  expect([(await fleet.revisions()).length, fleet.base.reached.get("unready")?.size]).toEqual([2, 1]);
+});
+
+test("a service's toleration does not count for a board that only another service selects", async () => {
+  const taints = [{ key: "reserved", effect: "NoSchedule" }];
+  for (const name of ["b3", "b4"]) await fleet.small.client.mergePatch(nodeResource, { name }, { spec: { taints } });
+  await fleet.applyProject({ printer: "v2", till: "v1" });
+  await fleet.applyServices({ printer: "v1", till: "v1" });
+  const spec = { nodeSelector: { ring: "canary" }, tolerations: [{ key: "reserved", operator: "Exists" }] };
+  await fleet.small.client.mergePatch(
+    daemonSetResource,
+    { ...shop, name: "printer" },
+    { spec: { template: { spec } } },
+  );
+  await fleet.applyServices({ printer: "v2" });
+
+  await fleet.runs("till=v1", "till=v1", "printer=v2", "");
+  await fleet.is("Complete");
+
+  expect((await fleet.project()).status.desiredNumberScheduled).toBe(3);
+});
+
+test("a service cannot get the update strategy OnDelete", async () => {
+  await startShop({ till: "v1" });
+  const patch = { spec: { updateStrategy: { type: "OnDelete", rollingUpdate: null } } };
+  await expect(fleet.small.client.mergePatch(daemonSetResource, { ...shop, name: "till" }, patch)).rejects.toThrow(
+    "rolls out as a whole: use RollingUpdate",
+  );
 });

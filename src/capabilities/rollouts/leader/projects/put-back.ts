@@ -1,11 +1,12 @@
 /** The changes to a Project and its DaemonSets when a version has failed. Pure. */
 
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
 import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { lifecycleKey, undoneAnnotation } from "../../contract/annotations.ts";
-import { appliedAnnotation } from "../../contract/projects/membership.ts";
-import type { Project } from "../../contract/projects/project.ts";
+import { appliedAnnotation, readAppliedDigest } from "../../contract/projects/membership.ts";
+import type { Project, ProjectService } from "../../contract/projects/project.ts";
 import type { ProjectRevision } from "../../contract/projects/revisions.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import { describeUndo } from "../stages/undo.ts";
@@ -17,6 +18,7 @@ export function planPutBack(
   group: ProjectGroup,
   good: ProjectRevision,
   { version, message = "" }: RolloutStatus,
+  findDeployment: (name: string) => Deployment | undefined,
 ): { readonly members: readonly DaemonSet[]; readonly project: Project } {
   const { project } = group;
   const metadata = {
@@ -44,12 +46,16 @@ export function planPutBack(
     };
     return { ...set, metadata: { ...set.metadata, annotations }, spec };
   });
-  // The replicated services stay as they are.
-  const replicated = project.spec.services.filter(({ kind }) => kind !== "DaemonSet");
-  const isWhole = sameJson(
-    replicated,
-    good.applied.services.filter(({ kind }) => kind !== "DaemonSet"),
-  );
+  // The replicated services stay as they are, and one that was to become global is needed again.
+  const replicated = project.spec.services.flatMap((entry): ProjectService | [] => {
+    if (entry.kind !== "DaemonSet") return entry;
+    const earlier = good.applied.services.find(({ kind, name }) => kind !== "DaemonSet" && name === entry.name);
+    const retired = earlier && findDeployment(entry.name);
+    return earlier && retired ? { ...earlier, digest: readAppliedDigest(retired) } : [];
+  });
+  const toDigests = (entries: readonly ProjectService[]) =>
+    Object.fromEntries(entries.flatMap(({ kind, name, digest }) => (kind === "DaemonSet" ? [] : [[name, digest]])));
+  const isWhole = sameJson(toDigests(replicated), toDigests(good.applied.services));
   const services =
     isWhole && listed.length + replicated.length === good.applied.services.length
       ? good.applied.services

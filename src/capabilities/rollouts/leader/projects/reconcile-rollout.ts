@@ -10,14 +10,16 @@ import { defineController, watch } from "#client/define-controller.ts";
 import { shortestWaitMs } from "#controllers/earliest.ts";
 import { rolloutPolicyName } from "../../contract/annotations.ts";
 import { gradualPolicyName, resolvePolicy } from "../../contract/gradual-policy.ts";
+import { listProjectKeys } from "../../contract/projects/membership.ts";
 import { type Project, projectResource } from "../../contract/projects/project.ts";
 import { projectAsSet } from "../../contract/projects/revisions.ts";
 import type { RolloutSettings } from "../../contract/stages/terms.ts";
 import { valuesRecord } from "../../contract/values/stamped-copies.ts";
 import { RolloutJudge } from "../stages/judge.ts";
 import type { RolloutSubject, RolloutTools } from "../stages/rollout-driver.ts";
+import { describeTheft } from "../stages/undo.ts";
 import type { ProjectGroup } from "./project-group.ts";
-import { listProjectKeys, type ProjectReader } from "./project-reader.ts";
+import type { ProjectReader } from "./project-reader.ts";
 import { memberView, projectView } from "./project-view.ts";
 import { planPutBack } from "./put-back.ts";
 import { RevisionMaker } from "./revision-maker.ts";
@@ -29,6 +31,7 @@ export function projectRolloutController(tools: RolloutTools, projects: ProjectR
   const { context, rollouts, driver, pins, stamper } = tools;
   const nodes = context.informers.for(nodeResource);
   const sets = context.informers.for(daemonSetResource).cache;
+  const deployments = context.informers.for(deploymentResource);
   const maker = new RevisionMaker(tools);
   const judges = new Map<string, RolloutJudge>();
 
@@ -66,15 +69,19 @@ export function projectRolloutController(tools: RolloutTools, projects: ProjectR
     return (
       rollouts.settingsFor(set).goesBack &&
       group.findRevision(good) !== undefined &&
-      findTheft(group, good) === undefined
+      findObstacle(group, good) === undefined
     );
   }
 
-  function findTheft(group: ProjectGroup, version: string | undefined): string | undefined {
-    const boards = group
-      .listServices(version)
-      ?.map(({ set }) => stamper.findTheft(set, set.spec.template, valuesRecord.read(set).value));
-    return boards?.find((board) => board !== undefined);
+  function findObstacle(group: ProjectGroup, good: string | undefined): string | undefined {
+    const obstacles = group
+      .listServices(good)
+      ?.map(({ name, set, hasTemplate }) =>
+        hasTemplate
+          ? describeTheft(stamper.findTheft(set, set.spec.template, valuesRecord.read(set).value))
+          : `the earlier template of ${name} is gone`,
+      );
+    return obstacles?.find(Boolean);
   }
 
   /** On its only board, an application has no later stage to protect, so the default policy makes nobody wait. */
@@ -94,7 +101,7 @@ export function projectRolloutController(tools: RolloutTools, projects: ProjectR
       owner: group.project,
       view: projectView(group, set, new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node]))),
       settings: readSettings(set),
-      findTheft: ({ version }) => findTheft(group, version),
+      findObstacle: ({ version }) => findObstacle(group, version),
       async prepare(before, { version, good, phase }) {
         for (const [name, member] of group.members) {
           const hashIn = (of: string | undefined) => group.findService(of, name)?.hash ?? "";
@@ -105,7 +112,9 @@ export function projectRolloutController(tools: RolloutTools, projects: ProjectR
       async putBack({ version }, status) {
         const good = group.findRevision(version);
         if (good === undefined) return;
-        const { members, project } = planPutBack(group, good, status);
+        const { members, project } = planPutBack(group, good, status, (name) =>
+          deployments.cache.get(`${set.metadata.namespace}/${name}`),
+        );
         for (const member of members) await driver.writeUndo(daemonSetResource, member, signal);
         await driver.writeUndo(projectResource, project, signal, ["f:spec"]);
       },
@@ -119,7 +128,7 @@ export function projectRolloutController(tools: RolloutTools, projects: ProjectR
     watches: [
       ...projects.watches(() => gatherMs),
       ...rollouts.watchesFor(projectResource.kind, projects.informer),
-      watch(context.informers.for(deploymentResource), ({ object }) => listProjectKeys(object)),
+      watch(deployments, ({ object }) => listProjectKeys(object)),
       projects.ofMembers(stamper.watchValues(() => sets.list().filter((set) => rollouts.followsProject(set)))),
       watch(nodes, (change) =>
         change.type === "updated" && !affectsPlacement(change.old, change.object) ? [] : judges.keys(),

@@ -70,22 +70,19 @@ export function projectTurnsController(
     const limits = rollouts.limitsFor(set, () => current);
     if (limits === undefined || limits === "pending" || group.findRevision(current) === undefined) return done;
     if (group.isHeldByStop(current, limits.good)) return done;
-    // A board saves its good pods also without a policy, because its link may drop in the middle of a turn.
-    return takeTurns(
-      group,
-      set,
-      { ...limits, trialOf: (version, isPinned) => limits.trialOf(version, isPinned) ?? {} },
-      signal,
-    );
+    return takeTurns(group, set, limits, signal);
   }
 
   async function takeTurns(
     group: ProjectGroup,
     set: DaemonSet,
-    limits: TimedLimits,
+    given: TimedLimits,
     signal: AbortSignal,
   ): Promise<Outcome> {
     const { project } = group;
+    // A board saves its good pods also without a policy, because its link may drop in the middle of a turn.
+    const trialOf = (version: string, isPinned: boolean) => given.trialOf(version, isPinned) ?? {};
+    const limits = { ...given, trialOf };
     const broken = readBrokenServices(project);
     const copies = listBoardCopies(group.pods, broken);
     const inForce = findPinsInForce(set, copies, (version) => group.findRevision(version) !== undefined);
@@ -95,12 +92,7 @@ export function projectTurnsController(
     const writer = new TurnWriter(
       context,
       turns,
-      {
-        group,
-        unchangedPods: projects.unchangedPods,
-        pins,
-        trialOf: (version, isPinned) => limits.trialOf(version, isPinned) ?? {},
-      },
+      { group, unchangedPods: projects.unchangedPods, pins, trialOf },
       signal,
     );
     const rules = { ...daemonSetRules(templateHash(set), limits, keepsImages, inForce), pods: copies };

@@ -33,7 +33,6 @@ import { valuesRecord } from "../../contract/values/stamped-copies.ts";
 import { annotateObject, patchMetadata, updateObject } from "../cached-writes.ts";
 import type { RolloutTools } from "../stages/rollout-driver.ts";
 import { StateWriter } from "../stages/state-writer.ts";
-import { pinCopyManager } from "../steered-services.ts";
 import type { Course } from "../values/stamped/choose-groups.ts";
 import { differsOnlyInStamp } from "../values/stamped/choose-values.ts";
 import type { StampedWorkload, StamperResult } from "../values/stamped/values-stamper.ts";
@@ -179,14 +178,8 @@ export class RevisionMaker {
         return hash === undefined ? [] : [[board, own?.version === hash ? own : { version: hash, since }] as const];
       });
       if (wanted.length === present.size && wanted.every(([board, pin]) => present.get(board) === pin)) continue;
-      const copier = { ...context, client: context.client.withQuery({ fieldManager: pinCopyManager }) };
-      await annotateObject(
-        copier,
-        daemonSetResource,
-        set,
-        { [pinnedBoards.key]: formatBoardPins(new Map(wanted)) ?? null },
-        signal,
-      );
+      const text = formatBoardPins(new Map(wanted)) ?? null;
+      await annotateObject(context, daemonSetResource, set, { [pinnedBoards.key]: text }, signal);
     }
     const needed = new Set([
       ...group.pods.map(projectVersionOf),

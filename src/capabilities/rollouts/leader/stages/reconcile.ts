@@ -32,7 +32,7 @@ import { RolloutJudge } from "./judge.ts";
 import { RevisionPins } from "./revision-pins.ts";
 import { RolloutDriver, type RolloutSubject, type RolloutTools } from "./rollout-driver.ts";
 import type { RolloutReader } from "./rollout-reader.ts";
-import { rolledBackWorkload, withUndoneAnnotation } from "./undo.ts";
+import { describeTheft, rolledBackWorkload, withUndoneAnnotation } from "./undo.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "./views.ts";
 import { type CachedObjects, isUnderRollout, type Workload, type WorkloadView } from "./workload.ts";
 
@@ -121,7 +121,7 @@ function rolloutController<T extends Workload>(
       owner: workload,
       view,
       settings: rollouts.settingsFor(workload),
-      findTheft: (good) => stamper.findTheft(workload, good.template(), record),
+      findObstacle: (good) => describeTheft(stamper.findTheft(workload, good.template(), record)),
       async prepare(before, status) {
         await pins.sync(view, before, status, signal);
         if (record !== undefined && before?.version !== status.version)

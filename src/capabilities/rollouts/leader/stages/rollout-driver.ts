@@ -24,7 +24,7 @@ import {
   planFateAnnotation,
   restoreFieldOwners,
   revisionAnnotationChanges,
-  withTheftNote,
+  withObstacleNote,
   withUndoneAnnotation,
 } from "./undo.ts";
 import type { Revision, WorkloadView } from "./workload.ts";
@@ -49,8 +49,8 @@ export interface RolloutSubject<T extends ApiObject> {
   readonly owner: T;
   readonly view: WorkloadView;
   readonly settings: RolloutSettings;
-  /** Returns the stolen board that had a value of this revision, which has been replaced since. */
-  findTheft(good: Revision): string | undefined;
+  /** Returns why the fleet must not go back to this revision. */
+  findObstacle(good: Revision): string | undefined;
   /** Runs before `status` is written, which lets pods be created. */
   prepare(before: RolloutStatus | undefined, status: RolloutStatus): Promise<void>;
   putBack(good: Revision, status: RolloutStatus): Promise<void>;
@@ -81,14 +81,14 @@ export class RolloutDriver {
     const previous = state?.status;
     const findRevision = (wanted: string | undefined) => view.revisions.find(({ version }) => version === wanted);
     const lastGood = findRevision(previous?.good);
-    const stolenWith = lastGood && subject.findTheft(lastGood);
-    const terms = stolenWith === undefined ? settings : { ...settings, goesBack: false };
+    const obstacle = lastGood && subject.findObstacle(lastGood);
+    const terms = obstacle === undefined ? settings : { ...settings, goesBack: false };
     const moment = { monotonicMs: clock.monotonicMs(), nowMs: this.#context.timeMs() };
     const plan = judge.planFromCase({ previous, view, terms, closedFor: this.#rollouts.hoursCheckFor(terms) }, moment);
     const behind = view.leftBehind?.(plan.status.failures, epochMs(clock.now()));
     const logged = await this.#addFailureLogs(withLeftBehind(plan.status, behind), plan.found, signal);
     const isNewStop = logged.phase === "Stopped" && previous?.phase !== "Stopped";
-    const status = isNewStop && stolenWith !== undefined ? withTheftNote(logged, stolenWith) : logged;
+    const status = isNewStop && obstacle !== undefined ? withObstacleNote(logged, obstacle) : logged;
     await this.#annotateRevisions(view, (revision) => planFateAnnotation(revision, previous, status), signal);
     await subject.prepare(previous, status);
     // Write the state first: it stops further stages, and a new leader continues from it.

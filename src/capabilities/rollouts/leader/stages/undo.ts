@@ -50,9 +50,12 @@ export function withUndoneAnnotation<T extends ApiObject>(
 }
 
 /** Adds to the message of a stopped rollout why the fleet does not undo it. */
-export function withTheftNote(status: RolloutStatus, board: string): RolloutStatus {
-  const note = `the fleet does not go back, because the stolen board ${board} had the values of the earlier revision`;
-  return { ...status, message: `${status.message}; ${note}` };
+export function withObstacleNote(status: RolloutStatus, obstacle: string): RolloutStatus {
+  return { ...status, message: `${status.message}; the fleet does not go back, because ${obstacle}` };
+}
+
+export function describeTheft(board: string | undefined): string | undefined {
+  return board && `the stolen board ${board} had the values of the earlier revision`;
 }
 
 export function describeUndo(cause: string, isComplete: boolean): string {

@@ -4,6 +4,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
 import { listPodUses } from "../../contract/values/added-variables.ts";
+import type { ListStolen } from "../../contract/values/own-values.ts";
 import {
   hiddenValues,
   nameSentValues,
@@ -21,7 +22,12 @@ import type { FleetValues } from "./fleet-values.ts";
 const toOwnValue = ({ value, field }: Entry): OwnValue => ({ value, field });
 
 /** Returns one object for each workload with stamped values, also if it is empty: a board keeps what it has without one. */
-export function buildSentValues(values: FleetValues, name: string, pods: readonly Pod[]): readonly SliceObject[] {
+export function buildSentValues(
+  values: FleetValues,
+  name: string,
+  pods: readonly Pod[],
+  listStolen: ListStolen,
+): readonly SliceObject[] {
   const board = values.board(name);
   const byWorkload = Map.groupBy(
     pods,
@@ -30,7 +36,7 @@ export function buildSentValues(values: FleetValues, name: string, pods: readonl
   byWorkload.delete(undefined);
   return Array.from(byWorkload, ([key = "", own]) => {
     const [namespace = "", name = ""] = key.split("/");
-    const ownValues = collectOwnValues(values, board, own);
+    const ownValues = collectOwnValues(values, board, own, listStolen);
     const metadata = {
       name,
       namespace,
@@ -38,13 +44,14 @@ export function buildSentValues(values: FleetValues, name: string, pods: readonl
         ownValues.objects,
         Object.keys(ownValues.wanted),
         Object.keys(ownValues.stamped),
+        ...(ownValues.stolen ?? []),
       ]),
     };
     return { apiVersion: "v1", kind: "Secret", metadata, ownValues };
   });
 }
 
-function collectOwnValues(values: FleetValues, board: Board, pods: readonly Pod[]): SentValues {
+function collectOwnValues(values: FleetValues, board: Board, pods: readonly Pod[], listStolen: ListStolen): SentValues {
   const sent: SentValues = { objects: {}, wanted: {}, stamped: {} };
   const createdAt = ({ metadata }: Pod) => metadata.creationTimestamp ?? "";
   const oldestFirst = pods.toSorted((one, other) => createdAt(one).localeCompare(createdAt(other)));
@@ -63,6 +70,8 @@ function collectOwnValues(values: FleetValues, board: Board, pods: readonly Pod[
     sent.objects[object] = versionOfVariants(present);
     Object.assign(sent.wanted, merge(present));
     Object.assign(sent.stamped, merge(values.findStampedFamily(use.pod, use).variants.filter(namesBoards)));
+    for (const [key, digest] of use.kind === "Secret" ? present.flatMap(listStolen) : [])
+      sent.stolen = [...(sent.stolen ?? []), { id: `${object} ${key}`, digest }];
   }
   return sent;
 }

@@ -1,10 +1,12 @@
 /** Merges a board's variants into the ConfigMaps and Secrets sent to it. Values for other boards are never sent. */
 
 import { timeZoneAnnotation } from "#api/board-labels.ts";
-import type { SliceExtension } from "#boards/slice-extension.ts";
+import type { SliceContext } from "#boards/slice-extension.ts";
+import type { SliceHooks } from "#boards/slice-hooks.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
 import { nextVersionCondition } from "../../contract/next-version.ts";
+import type { ListStolen } from "../../contract/values/own-values.ts";
 import { ownValuesCondition } from "../../contract/values/own-values.ts";
 import { type Resolved, resolvedDataFields, resolveValues } from "../../contract/values/resolve.ts";
 import { isCopyName, readCopiedFamily, withStampedReferences } from "../../contract/values/stamped-copies.ts";
@@ -21,7 +23,7 @@ function withResolvedValues(object: SliceObject, resolved: Resolved): SliceObjec
   };
 }
 
-export const valueSlices: SliceExtension = ({ informers, touch, touchAll }) => {
+export function valueSlices({ informers, touch, touchAll }: SliceContext, listStolen: ListStolen): SliceHooks {
   const values = new FleetValues(informers);
   values.onChange((_, object) =>
     isCopyName(object.metadata.name) ? touchAll() : touch(values.boardsOf(object).map(({ name }) => name)),
@@ -48,8 +50,8 @@ export const valueSlices: SliceExtension = ({ informers, touch, touchAll }) => {
   return {
     adapt,
     adaptPod: withStampedReferences,
-    objectsFor: (board, pods) => buildSentValues(values, board, pods),
+    objectsFor: (board, pods) => buildSentValues(values, board, pods, listStolen),
     reportedAnnotations: [timeZoneAnnotation],
     passingConditions: [nextVersionCondition, ownValuesCondition],
   };
-};
+}

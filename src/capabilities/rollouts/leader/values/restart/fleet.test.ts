@@ -1,10 +1,13 @@
 /** Variants and restarts with a real voter, its controllers, and simulated boards. */
+
 import { afterEach, describe, expect, it } from "vitest";
 import { eventResource } from "#api/kinds/event.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
 import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { readBoardSecret } from "../read-board-secret.ts";
 import { recordedValuesDigest } from "./plan.ts";
 
@@ -286,5 +289,66 @@ describe("restarts for new values", () => {
     expect([old?.spec.activeDeadlineSeconds, other]).toEqual([1, undefined]);
     board("b1").endPod(old?.metadata.name ?? "", 143);
     await restarted(2, 1);
+  });
+});
+
+describe("the first value of a workload without stages", () => {
+  const bramble = (line: string) =>
+    brambleCommand(line, { actions: { connect: async () => connectionTo(fleet.test.api.asTransport(administrator)) } });
+  const env = [{ name: "PLAIN", value: "1" }];
+  const start = async (plural = "daemonsets") => {
+    await open(3);
+    await run(plural, 3, { isAsking: false, pod: { containers: [{ name: "main", image: "hello:1", env, envFrom }] } });
+  };
+  const readVariables = async (board: string) =>
+    (await serving()).find(({ spec }) => spec.nodeName === board)?.spec.containers[0]?.env;
+
+  it.each(["daemonsets", "deployments"])(
+    "restarts only its board's pod of %s if a ConfigMap has the variable",
+    async (plural) => {
+      await start(plural);
+      expect((await bramble("values set app/sensor ROOM=attic --board b2")).out).toContain(
+        "whose values change restart",
+      );
+      await fleet.changeLeader();
+      await restarted(4, 3);
+      expect([board("b1").started.length, board("b3").started.length]).toEqual([1, 1]);
+    },
+  );
+
+  it("restarts only its board's pod if the variable is plain, and so does the next board's", async () => {
+    await start();
+    await bramble("values set app/sensor PLAIN=2 --board b2");
+    await restarted(4, 3);
+    expect(await readVariables("b2")).toMatchObject([
+      ...env,
+      { name: "PLAIN", valueFrom: { configMapKeyRef: { name: "sensor-variables" } } },
+    ]);
+    await bramble("values set app/sensor PLAIN=3 --board b3");
+    await restarted(5, 3);
+    await bramble("values unset app/sensor PLAIN --board b2");
+    await restarted(6, 3);
+    expect(starts()).toEqual([1, 3, 2]);
+  });
+
+  it("goes to a pinned board beside its pod", async () => {
+    await start();
+    await bramble("rollout pin daemonset/sensor --board b2");
+    await bramble("values set app/sensor PLAIN=2 --board b2");
+    await restarted(3, 3);
+    expect(JSON.stringify(board("b2").slice.get("Secret default/daemonsets:sensor"))).toContain(
+      "sensor-variables PLAIN",
+    );
+  });
+
+  it("reaches the pods of a CronJob", async () => {
+    await open(1);
+    await fleet.pass(1_000);
+    const template = { spec: { restartPolicy: "Never", containers: [{ name: "main", image: "hello:1", env }] } };
+    const spec = { schedule: "* * * * *", jobTemplate: { spec: { template } } };
+    await send("POST", "/apis/batch/v1/namespaces/default/cronjobs", { metadata: { name: "report" }, spec });
+    expect(await bramble("values set app/report PLAIN=2 --board b1")).toMatchObject({ code: 0, err: "" });
+    await fleet.until("it runs", async () => (await pods()).length > 0);
+    expect((await pods())[0]?.spec.containers[0]?.env).toMatchObject([...env, { name: "PLAIN", valueFrom: {} }]);
   });
 });

@@ -39,7 +39,7 @@ function plan(descriptions: readonly string[], rest: Partial<ValuesSnapshot> = {
     pods,
     released: [],
     valuesOf: () => ({ digest: "new" }),
-    digestAtBinding: () => undefined,
+    digestAtStart: () => "new",
     isAway: (board) => has(Number(board.slice(1)) - 1, "away"),
     delayed: new Map(),
     nowMs: 0,
@@ -82,7 +82,7 @@ describe("planValuesRestart", () => {
   });
 
   it("notes the values that a pod had when it was bound, not later ones", () => {
-    const { mark, restart } = plan(["unseen broken", "old"], { digestAtBinding: () => "earlier" });
+    const { mark, restart } = plan(["unseen broken", "old"], { digestAtStart: () => "earlier" });
     expect(mark).toMatchObject([{ digest: "earlier", isRestarting: true }]);
     expect(restart).toEqual([]);
   });

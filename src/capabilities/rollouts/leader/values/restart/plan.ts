@@ -30,8 +30,8 @@ export interface ValuesSnapshot {
   readonly released: readonly Pod[];
   /** Returns the digest of the ConfigMap and Secret values that a scheduled pod would get now. */
   readonly valuesOf: (pod: Pod) => PodValues;
-  /** The digest of a pod's values when this leader saw it bound; undefined if it was bound before. */
-  readonly digestAtBinding: (pod: Pod) => string | undefined;
+  /** Returns the digest to record for a bound pod that has none. */
+  readonly digestAtStart: (pod: Pod) => string;
   readonly isAway: (board: string) => boolean;
   /** Pods that must not be restarted now, by uid, each with the reason. They do not block other pods. */
   readonly delayed: ReadonlyMap<string, string>;
@@ -99,11 +99,7 @@ function planPodAnnotations(snapshot: ValuesSnapshot, live: readonly Pod[], isUn
     const before = recordedValuesDigest(pod);
     const isBound = pod.spec.nodeName !== undefined;
     if (!isBound && findCondition(pod.status.conditions, "PodScheduled")?.status !== "False") return [];
-    const digest = hasDigest(pod)
-      ? before
-      : isBound
-        ? (snapshot.digestAtBinding(pod) ?? snapshot.valuesOf(pod).digest)
-        : noBoard;
+    const digest = hasDigest(pod) ? before : isBound ? snapshot.digestAtStart(pod) : noBoard;
     const restarting = (isRestarting(pod) || (before === undefined && isUnderWay)) && !isAvailable(snapshot, pod);
     return digest === before && restarting === isRestarting(pod) ? [] : [{ pod, digest, isRestarting: restarting }];
   });

@@ -7,10 +7,12 @@ import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { addedVariables, listAddedSources } from "#api/rules/added-variables.ts";
 import { changedValuesAnnotation, restartingAnnotation } from "#api/rules/changed-values.ts";
 import { templateHashLabel } from "#api/rules/deployment/names.ts";
 import { withOneWriter } from "#api/rules/one-writer.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
+import { workloadResources } from "#api/rules/workload-kinds.ts";
 import { type Controller, done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { defineController, oldAndNewObjects, type Watch, watch } from "#client/define-controller.ts";
@@ -23,19 +25,23 @@ import { shortestWaitMs } from "#controllers/earliest.ts";
 import { indexByControllerUid } from "#controllers/indexes.ts";
 import { LastingEvents } from "#controllers/lasting-events.ts";
 import { controllerReference, podFromTemplate } from "#controllers/pod-from-template.ts";
+import { writesMax } from "#controllers/pod-writer.ts";
 import { buildStatefulPod, ordinalOf } from "#controllers/stateful-set/identity.ts";
 import { type SuccessorChecks, successorRecheckMs } from "#controllers/successors.ts";
 import { epochMs } from "#lib/dates.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { wantsSafeRollouts } from "../../../contract/annotations.ts";
+import { needsRolloutState, stampsValues, wantsSafeRollouts } from "../../../contract/annotations.ts";
 import { hasPassedTurn } from "../../../contract/not-now.ts";
+import type { ValuesRef } from "../../../contract/values/stamped-copies.ts";
 import { listValueReferences } from "../../../contract/values/value-uses.ts";
-import { restartAnnotation, variantBaseName } from "../../../contract/values/variant.ts";
+import { outdatedBoardsAnnotation, restartAnnotation, variantBaseName } from "../../../contract/values/variant.ts";
+import { annotateObject } from "../../cached-writes.ts";
 import type { BusyPods } from "../../not-now.ts";
 import { asWaitingForTurn, listBusyDelays } from "../../not-now.ts";
 import { RevisionPins } from "../../stages/revision-pins.ts";
 import { FleetValues } from "../fleet-values.ts";
+import { isOnOutdatedBoard, lacksAddedVariable } from "./lacking-values.ts";
 import { digestAnnotation, isRestarting, planValuesRestart, recordedValuesDigest, type ValuesPlan } from "./plan.ts";
 import { createPodValuesReader } from "./pod-values.ts";
 import { RecentlyChangedKeys } from "./recently-changed-keys.ts";
@@ -59,7 +65,6 @@ const settleMs = 1_000;
 const gatherMs = 20;
 /** How long a restart may wait before an event reports it. Shorter waits are normal. */
 const reportAfterMs = 30_000;
-const writesMax = 32;
 
 const byRestartAnnotation = (workload: Workload) => (readRestartAnnotation(workload) === true ? [""] : []);
 const workloadKey = (workload: Workload) => `${workload.kind.toLowerCase()}s/${objectKey(workload)}`;
@@ -118,14 +123,18 @@ export function valuesRestartController(
     const direction = workload.kind === "StatefulSet" ? -1 : 1;
     const restartSortKey = ({ metadata, spec }: Pod) =>
       (workload.kind === "DaemonSet" && spec.nodeName) || metadata.name;
+    const wantedValuesOf = (pod: Pod) =>
+      lacksAddedVariable(values, workload, pod) ? { ...valuesOf(pod), digest: "added" } : valuesOf(pod);
     const plan = planValuesRestart({
       rules,
       pods: own.pods.toSorted(
         (one, other) => direction * restartSortKey(one).localeCompare(restartSortKey(other), "en", { numeric: true }),
       ),
       released: own.released,
-      valuesOf,
-      digestAtBinding: ({ metadata }) => digestsAtBinding.get(metadata.uid),
+      valuesOf: wantedValuesOf,
+      digestAtStart: (pod) =>
+        digestsAtBinding.get(pod.metadata.uid) ??
+        (isOnOutdatedBoard(values, workload, pod) ? "outdated" : valuesOf(pod).digest),
       isAway: (board) => {
         const node = nodes.cache.get(board);
         return node === undefined || !isNodeReady(node);
@@ -144,11 +153,12 @@ export function valuesRestartController(
       };
       return patchPod(pod, { annotations }, undefined, signal);
     });
+    await completeMarks(workload, rules.isAsked ? listed.pods.filter(rules.isPinned) : [], signal);
     const ending = rules.method === "release" ? [] : plan.restart;
     const replacements = ending.map((old) => ({ old, next: buildRestartedPod(workload, old), version: "" }));
     const refusals = await successors.findRefusals(workload, replacements, signal);
     const [refusal] = refusals.values();
-    const isOutdated = (pod: Pod) => rules.isAsked && recordedValuesDigest(pod) !== valuesOf(pod).digest;
+    const isOutdated = (pod: Pod) => rules.isAsked && recordedValuesDigest(pod) !== wantedValuesOf(pod).digest;
     const busy = await busyPods.ask(
       workload,
       {
@@ -174,6 +184,18 @@ export function valuesRestartController(
       plan.waitsFor === undefined ? undefined : delayedRecheckMs,
     ]);
     return delayMs === undefined ? done : { kind: "after", delayMs };
+  }
+
+  /** Runs when all pods have their digests. A pinned pod is not restarted, so its board must give it the added variables. */
+  async function completeMarks(workload: Workload, pinned: readonly Pod[], signal: AbortSignal) {
+    const { [addedVariables.key]: added, [outdatedBoardsAnnotation]: outdated } = workload.metadata.annotations ?? {};
+    const hasState = needsRolloutState(workload) || stampsValues(workload) !== false;
+    for (const pod of added === undefined || hasState ? [] : pinned)
+      if (pod.metadata.annotations?.[addedVariables.key] !== added)
+        await patchPod(pod, { annotations: { [addedVariables.key]: added } }, undefined, signal);
+    const resource = workloadResources.find(({ kind }) => kind === workload.kind);
+    if (outdated !== undefined && resource !== undefined)
+      await annotateObject(context, resource, workload, { [outdatedBoardsAnnotation]: null }, signal);
   }
 
   async function restartPod(workload: Workload, method: RestartRules["method"], pod: Pod, signal: AbortSignal) {
@@ -243,12 +265,13 @@ export function valuesRestartController(
   const valueChanges: Watch = (wake) =>
     values.onChange((kind, object) => {
       const name = variantBaseName(object) ?? object.metadata.name;
-      const usesChangedObject = (pod: Pod) =>
-        listValueReferences(pod).some((use) => use.kind === kind && [name, object.metadata.name].includes(use.name));
+      const isChanged = (use: ValuesRef) => use.kind === kind && [name, object.metadata.name].includes(use.name);
       for (const workload of workloadsWithRestartOnChange())
         if (
           workload.metadata.namespace === object.metadata.namespace &&
-          listWorkloadPods(workload).pods.some(usesChangedObject)
+          [...listAddedSources(workload), ...listWorkloadPods(workload).pods.flatMap(listValueReferences)].some(
+            isChanged,
+          )
         )
           wake(workloadKey(workload), settleMs);
     });

@@ -2,12 +2,18 @@
 
 import { ApiError } from "#api/api-error.ts";
 import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
 import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { type AddedSource, listAddedSources } from "#api/rules/added-variables.ts";
 import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
 import {
@@ -20,6 +26,7 @@ import { objectKey } from "#apiserver/storage/object-key.ts";
 import { wantsSafeRollouts } from "../../../contract/annotations.ts";
 import { rolloutStateResource } from "../../../contract/rollout-state.ts";
 import { rolloutStateName } from "../../../contract/rollout-state-name.ts";
+import { withAddedVariables } from "../../../contract/values/added-variables.ts";
 import {
   copiedFrom,
   isCopyName,
@@ -30,10 +37,20 @@ import {
 } from "../../../contract/values/stamped-copies.ts";
 
 const workloadResources = ["daemonsets", "deployments", "statefulsets"];
+const ownerResources: readonly AnyResource[] = [
+  daemonSetResource,
+  deploymentResource,
+  statefulSetResource,
+  jobResource,
+];
 
-/** Names the copies of its revision on a new pod, so that it never starts with the current values by mistake. */
-export const addPodStamp: MutatingStep = forNewPods(async (context, { namespace }, pod) => {
-  const record = await findRecord(context, namespace, pod);
+/**
+ * Names the copies of its revision on a new pod, so that it never starts with the current values by mistake. Without stamped
+ * values, the pod gets its workload's added variables in its spec.
+ */
+export const addPodStamp: MutatingStep = forNewPods(async (context, { namespace }, submitted) => {
+  const record = await findRecord(context, namespace, submitted);
+  const pod = record ? submitted : withAddedVariables(submitted, await findAddedSources(context, namespace, submitted));
   const marks = listPodValueMarks(pod, record);
   const given = pod.metadata.annotations ?? {};
   if (Object.entries(marks).every(([key, text]) => given[key] === text)) return pod;
@@ -42,6 +59,23 @@ export const addPodStamp: MutatingStep = forNewPods(async (context, { namespace 
   );
   return { ...pod, metadata: { ...pod.metadata, annotations: Object.fromEntries(annotations) } };
 });
+
+/** Those of a CronJob's pod are on the CronJob. */
+async function findAddedSources(
+  { fleet }: AdmissionContext,
+  namespace: string | undefined,
+  pod: Pod,
+): Promise<readonly AddedSource[]> {
+  const { resource: plural, name = "" } = podOwner(pod) ?? {};
+  const resource = ownerResources.find((each) => each.plural === plural);
+  const workload = resource && (await fleet.get(objectKey(resource, { namespace, name })))?.object;
+  const parent = workload && controllerOf(workload);
+  const schedule =
+    parent?.kind === cronJobResource.kind &&
+    (await fleet.get(objectKey(cronJobResource, { namespace, name: parent.name })));
+  const owner = schedule ? schedule.object : workload;
+  return owner === undefined ? [] : listAddedSources(owner);
+}
 
 async function findRecord(
   { fleet }: AdmissionContext,

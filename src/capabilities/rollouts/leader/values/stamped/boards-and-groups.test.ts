@@ -4,6 +4,10 @@ import { afterEach, describe, expect, it } from "vitest";
 import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { secretHolding } from "#capabilities/theft/contract/holding.ts";
+import { theftRecord, toExposure } from "#capabilities/theft/contract/theft-record.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import { administrator } from "#test/support/apiserver/test-api.ts";
 import { ProjectFleet, shop } from "#test/support/capabilities/rollouts/leader/projects/project-fleet.ts";
 import { imageOf } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
@@ -169,6 +173,23 @@ describe.each(["Project", "DaemonSet"] as const)("a %s", (kind) => {
     expect(await readAnnotations()).not.toHaveProperty(["bramble.io/values-differ"]);
   });
 
+  it("tells the boards of a variant which of its earlier values were stolen", async () => {
+    await start();
+    const { client } = fleet.small;
+    await bramble("values set daemonset/till LIMIT=old --secret --board b4");
+    const secret = await client.get(secretResource, { ...shop, name: "till-variables-b4" });
+    await bramble("values set daemonset/till LIMIT=new --secret --board b4");
+    await fleet.small.pass(2_000);
+    const holding = secretHolding("default", secret.metadata.name, "its variant");
+    const exposure = toExposure(holding, { secret: () => secret, rootCa: undefined, schedules: [] });
+    await client.create(secretResource, theftRecord("van", [exposure]));
+    await fleet.small.pass(2_000);
+    expect([readSent("b4")?.stolen, readSent("b3")?.stolen]).toEqual([
+      [{ id: "secret/till-variables LIMIT", digest: contentVersion(btoa("old")) }],
+      undefined,
+    ]);
+  });
+
   it("counts no failure against a version while its board tries a value", async () => {
     await start();
     let isOnTrial = true;
@@ -213,6 +234,8 @@ describe.each(["Project", "DaemonSet"] as const)("a %s", (kind) => {
     expect(await listUids()).toEqual(expect.arrayContaining([first, last]));
     expect((await fleet.small.client.get(daemonSetResource, till)).status.updatedNumberScheduled).toBe(4);
     expect((await bramble("values show daemonset/till")).out).not.toContain("waits");
+    const history = await bramble(`rollout history ${isProject ? "project/shop" : "daemonset/till"}`);
+    expect(history.out).toMatch(/^3 .* admin /m);
   });
 
   it("keeps a group's value when code is undone, by the fleet or by a user", async () => {

@@ -2,6 +2,7 @@
 
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { addedVariables } from "#api/rules/added-variables.ts";
+import { changedByAnnotation } from "#api/rules/deployment/names.ts";
 import { canonicalTemplateText } from "#api/rules/deployment/template-text.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { contentAnnotation, undoneAnnotation } from "../../../contract/annotations.ts";
@@ -24,7 +25,14 @@ import { namesBoards } from "../../../contract/values/variant.ts";
 import type { Workload, WorkloadView } from "../../stages/workload.ts";
 import { buildCopies, type Copy } from "./build-copies.ts";
 import { type Course, chooseGroups } from "./choose-groups.ts";
-import { describeChangedKeys, digestBase, type FindFamily, hasSameBases, hasSameValues } from "./compare.ts";
+import {
+  describeChangedKeys,
+  digestBase,
+  type FindFamily,
+  findChangedVariant,
+  hasSameBases,
+  hasSameValues,
+} from "./compare.ts";
 
 export interface ValuesCase {
   readonly workload: Workload;
@@ -52,7 +60,12 @@ export type ValuesChoice =
       readonly record: ValuesRecord;
       readonly difference?: string;
     }
-  | { readonly type: "change"; readonly copies: readonly Copy[]; readonly template: PodTemplateSpec };
+  | {
+      readonly type: "change";
+      readonly copies: readonly Copy[];
+      readonly template: PodTemplateSpec;
+      readonly author?: string | undefined;
+    };
 
 export function chooseValues(given: ValuesCase): ValuesChoice {
   const { workload, findCurrent } = given;
@@ -95,7 +108,7 @@ export function chooseValues(given: ValuesCase): ValuesChoice {
     return { base, variants: [...findVariants(use, source), ...current.variants.filter(namesBoards)] };
   };
   const stay = { type: "stay", copies: [], record } as const;
-  const retry = "the present ones come with a change of them, or with `bramble rollout restart`";
+  const retry = "correct the present values or the template, or change the values back";
   if (lost !== undefined && !takesBases)
     return {
       ...stay,
@@ -179,20 +192,25 @@ function takeValues(given: ValuesCase, record: ValuesRecord, findWanted: (use: U
   const { workload, view, status } = given;
   const { template } = workload.spec;
   const uses = listStampedUses(template, record);
+  const findValuesOf = createValuesFinder(given, record);
+  // If the values come with a user's new template, both are one revision, and the user stays its author.
+  const changed = isNewTemplate(given) ? workload : findChangedVariant(uses, findValuesOf(template), findWanted);
+  const author = changed?.metadata.annotations?.[changedByAnnotation];
   // Values that were changed back lead to their earlier revision, whose pods then keep running.
   const earlier = view.revisions
     .toSorted((one, other) => Number(other.version === status.good) - Number(one.version === status.good))
     .map((revision) => revision.template())
-    .find((other) => hasSameValues(uses, createValuesFinder(given, record)(other), findWanted));
+    .find((other) => hasSameValues(uses, findValuesOf(other), findWanted));
   if (earlier !== undefined)
     return {
       type: "change",
       copies: [],
       template: withStamp(template, earlier.metadata.annotations?.[stampAnnotation]),
+      author,
     };
   const { stamp, copies } = buildCopies(workload, uses, findWanted, buildSalt(record));
   if (stamp === resolveStamp(template, record)) return { type: "stay", copies, record };
-  return { type: "change", copies, template: withStamp(template, stamp) };
+  return { type: "change", copies, template: withStamp(template, stamp), author };
 }
 
 /** Returns the template with this stamp, or without any. */

@@ -62,6 +62,15 @@ export function hasSameValues(uses: readonly Use[], one: FindFamily, other: Find
   return hasSameBases(uses, one, other) && digestGroups(uses, one) === digestGroups(uses, other);
 }
 
+/** Returns a variant for a group that has a new value. */
+export function findChangedVariant(uses: readonly Use[], before: FindFamily, after: FindFamily): Values | undefined {
+  return uses.flatMap((use) => {
+    const [old = [], next = []] = [before(use), after(use)].map((family) => family && listGroupVariants(family));
+    const known = new Set(listValueLines(use, old));
+    return next.filter((variant) => listValueLines(use, [variant]).some((line) => !known.has(line)));
+  })[0];
+}
+
 /** Whether a board would get the same values from both, with its `own` variants over them. */
 export function isSameOnBoard(
   use: Use,

@@ -14,7 +14,6 @@ import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
 import { secretHolding } from "#capabilities/theft/contract/holding.ts";
 import { stampedValueHoldings } from "#capabilities/theft/contract/holdings/variant-holdings.ts";
 import { theftRecord, toExposure } from "#capabilities/theft/contract/theft-record.ts";
-import { ApiClient } from "#client/api-client.ts";
 import { RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 
 let fleet: RolloutFleet;
@@ -109,11 +108,6 @@ it("names the user as the author of a revision with a new template and new value
   await setMode("two");
   await fleet.patch({ spec: { template: { metadata: { annotations: { "bramble.io/content": "2" } } } } });
   await runs(["one", "one", "one", "two"]);
-  // The controllers of this fleet act as `admin`, too. Those of a real leader add no name of their own.
-  expect(await readAnnotations()).toHaveProperty(["bramble.io/changed-by"], "admin via admin");
-  const leader = fleet.small.test.api.asTransport({ user: "system:bramble-controller", groups: ["system:masters"] });
-  const patch = { spec: { template: { metadata: { annotations: { "bramble.io/content": "3" } } } } };
-  await new ApiClient(leader).withQuery({ changedBy: "admin" }).mergePatch(fleet.resource, web, patch);
   expect(await readAnnotations()).toHaveProperty(["bramble.io/changed-by"], "admin");
 });
 
@@ -128,7 +122,9 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
     await fleet.small.pass(2_500);
     expect(await readAnnotations()).toMatchObject({
       "bramble.io/undone": expect.stringContaining("the last update was undone, because revision 2 failed"),
-      "bramble.io/values-differ": expect.stringContaining("the pods run earlier values (configmap/sensor: MODE)"),
+      "bramble.io/values-differ": expect.stringMatching(
+        /^the pods run earlier values \(configmap\/sensor: MODE\).*: correct the present values/,
+      ),
     });
     // A restore has no revisions, so it must bring the values that run.
     const paths = [`/apis/apps/v1/namespaces/default/${kind.toLowerCase()}s`, `${home}/configmaps`, `${home}/secrets`];

@@ -6,6 +6,7 @@ import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
 import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
+import { writesMax } from "#controllers/pod-writer.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import {
   type FindValues,
@@ -26,8 +27,6 @@ import { digestAnnotation, recordedValuesDigest } from "../restart/plan.ts";
 import { createPodValuesReader } from "../restart/pod-values.ts";
 import { differsOnlyInStamp, withStamp } from "./choose-values.ts";
 import { isSameOnBoard } from "./compare.ts";
-
-const writesMax = 32;
 
 export class UnchangedPods {
   readonly #context: ControllerContext;

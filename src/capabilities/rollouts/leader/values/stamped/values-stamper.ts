@@ -8,7 +8,6 @@ import type { AnyResource } from "#api/resource.ts";
 import { addedVariables } from "#api/rules/added-variables.ts";
 import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
 import { findPinOfPod } from "#api/rules/daemon-set/board-pins.ts";
-import { changedByAnnotation } from "#api/rules/deployment/names.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import type { Watch } from "#client/define-controller.ts";
 import { EventRecorder } from "#client/event-recorder.ts";
@@ -177,10 +176,7 @@ export class ValuesStamper {
   async #applyChoice(stamped: StampedWorkload, choice: ValuesChoice, signal: AbortSignal): Promise<boolean> {
     const { workload, view } = stamped;
     if (choice.type === "change") {
-      // If the values come with a user's new template, both are one revision, and the user stays its author.
-      const isNew = isNewTemplate(stamped);
-      const author = isNew ? workload.metadata.annotations?.[changedByAnnotation] : undefined;
-      await stamped.update({ ...workload, spec: { ...workload.spec, template: choice.template } }, author);
+      await stamped.update({ ...workload, spec: { ...workload.spec, template: choice.template } }, choice.author);
       const message = "The values have changed, and are rolled out as a revision";
       this.#recorder.record(workload, { type: "Normal", reason: "ValuesChanged", message });
       return true;

@@ -23,6 +23,7 @@ const crashed = {
 };
 const containers: Readonly<Record<string, object>> = {
   crashes: crashed,
+  slow: { ...crashed, state: { running: {} } },
   unready: { state: { running: {} } },
   large: { state: { waiting: { reason: "ContainerCreating" } } },
   unreachable: {
