@@ -44,7 +44,11 @@ export async function showHistory(
       "startsAt",
       "endsAt",
       "durationSeconds",
-      { isOpen: ({ isOpen }) => isOpen === true },
+      {
+        isOpen: ({ isOpen }) => isOpen === true,
+        mayHaveBegunEarlier: (entry) => entry.mayHaveBegunEarlier === true,
+        mayHaveEndedEarlier: (entry) => entry.mayHaveEndedEarlier === true,
+      },
       "count",
       "type",
       "severity",
