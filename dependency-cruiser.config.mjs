@@ -143,7 +143,7 @@ const packages = {
   agent: "zod|tar-stream",
   boards: "zod",
   telemetry: "zod",
-  cli: "commander|diff|uqr|yaml|zod",
+  cli: "commander|csv-stringify|diff|uqr|yaml|zod",
   replication: "zod",
   store: "zod",
   network: "zod",

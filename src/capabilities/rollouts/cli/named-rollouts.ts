@@ -7,8 +7,8 @@ import type { Flags } from "#cli/objects/object-options.ts";
 import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "#cli/objects/targets.ts";
+import type { NodeStep } from "../contract/board-steps.ts";
 import { findProjectOf } from "../contract/history/read-history.ts";
-import type { ShownStep } from "./rollout-report.ts";
 
 /** An object that has a rollout, with a session in its namespace. */
 export interface NamedRollout {
@@ -19,7 +19,7 @@ export interface NamedRollout {
   /** A replicated service is in its Project's revisions, but keeps a rollout of its own. */
   readonly isReplicatedService?: boolean;
   /** Gets the boards' steps at each look of `bramble rollout status`. */
-  readonly noteSteps?: (steps: readonly ShownStep[]) => void;
+  readonly noteSteps?: (steps: readonly (NodeStep & { readonly revision?: string })[]) => void;
 }
 
 export async function findRollouts(
