@@ -31,7 +31,10 @@ async function rolloutHooks() {
   const environment = { clock, random: seededRandom(1), log: silentLogger };
   const informers = new SharedInformers(client, environment);
   return [
-    valueSlices({ ...environment, client, informers, links: new VoterSocket(), touch() {}, touchAll() {} }, () => []),
+    valueSlices(
+      { ...environment, client, informers, links: new VoterSocket(), touch() {}, touchAll() {}, addHeldPod() {} },
+      () => [],
+    ),
   ];
 }
 

@@ -1,5 +1,6 @@
 /** The extension point through which a capability adds to the slices and replies that a voter sends to its boards. */
 
+import type { Pod } from "#api/kinds/pod.ts";
 import type { ApiClient } from "#client/api-client.ts";
 import type { Environment } from "#client/controller.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
@@ -16,4 +17,6 @@ export interface SliceContext extends Environment {
   /** Requests that the slices of these boards be computed again. */
   touch(boards: readonly string[]): void;
   touchAll(): void;
+  /** Like `touch` for a new one of `podsHeldReady`, but its cost does not grow with the slice. */
+  addHeldPod(board: string, pod: Pod): void;
 }

@@ -15,7 +15,7 @@ export type ShareKind = <T extends ApiObject>(
 export interface SliceHooks {
   /**
    * Additional objects for the slice of a board with these pods. They replace those of earlier extensions. `podsOf` lists
-   * the pods in another board's slice.
+   * the pods in another board's slice. After `addHeldPod`, `pods` has only the new ones, so a further pod must never remove an object.
    */
   objectsFor?(board: string, pods: readonly Pod[], podsOf: (board: string) => readonly Pod[]): readonly SliceObject[];
   /** All that a board gets whose release is too old for a slice. Changes need `touchAll`. */

@@ -4,7 +4,7 @@
  */
 
 import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
-import { podResource } from "#api/kinds/pod.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { AnyResource } from "#api/resource.ts";
 import type { ApiClient } from "#client/api-client.ts";
@@ -67,8 +67,9 @@ export interface BoardsOptions extends Environment {
 export async function startBoards(options: BoardsOptions, signal: AbortSignal): Promise<void> {
   const { client, informers, links, presence, clock, random, log } = options;
   const voters = () => options.voters().filter(({ role }) => role !== "learner");
-  const onTouched = (board: string | undefined) => {
-    slices.scheduleUpdate(board);
+  const onTouched = (board: string | undefined, added?: Pod) => {
+    if (board === undefined || added === undefined) slices.scheduleUpdate(board);
+    else slices.scheduleAddition(board, added);
     if (board === undefined) return returning.update();
     fleet.podsChanged(board);
     for (const other of hooks.flatMap((each) => each.boardsHoldingPodsOf?.(board) ?? [])) {
@@ -76,9 +77,13 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
       fleet.podsChanged(other);
     }
   };
-  const touch = (boards: readonly string[]) => new Set(boards).forEach(onTouched);
+  const touch = (boards: readonly string[]) => {
+    for (const board of new Set(boards)) onTouched(board);
+  };
   const touchAll = () => onTouched(undefined);
-  const hooks: readonly SliceHooks[] = options.extensions.map((extend) => extend({ ...options, touch, touchAll }));
+  const hooks: readonly SliceHooks[] = options.extensions.map((extend) =>
+    extend({ ...options, touch, touchAll, addHeldPod: onTouched }),
+  );
   const source = informerSource(informers, voters, hooks, onTouched);
   const { pods } = source;
   // Without the latest policies, new pods would be unprotected.

@@ -59,7 +59,12 @@ export interface Slice {
 const keyOf = memoize(sliceKey);
 
 /** Computes a board's slice. Reuses `held` (its current peers) if given, so the cost does not grow with the fleet. */
-export function planSlice(board: string, source: SliceSource, held?: Peers): Slice {
+export function planSlice(
+  board: string,
+  source: SliceSource,
+  held?: Peers,
+  pods = listPodsOfSlice(board, source),
+): Slice {
   const own = new Map<string, SliceObject>();
   const add = (stored: SliceObject) => {
     let object: SliceObject | undefined = stored;
@@ -72,7 +77,6 @@ export function planSlice(board: string, source: SliceSource, held?: Peers): Sli
   for (const volume of source.volumesOn(board)) add(volumeForBoard(volume));
   const fleetNames = source.referenced("ConfigMap", fleetNamesMap.namespace, fleetNamesMap.name);
   if (fleetNames !== undefined) add(fullObjectForBoard(fleetNames));
-  const pods = listPodsOfSlice(board, source);
   const podsOf = (other: string) => listPodsOfSlice(other, source);
   for (const hooks of source.hooks) hooks.objectsFor?.(board, pods, podsOf).forEach(add);
   for (const stored of pods) {
@@ -125,12 +129,40 @@ export function ownNodeKey(own: Slice["own"]): string {
 
 /** The state that was sent to a board: the versions of its own objects by key, and the peers. */
 export interface SentSlice {
-  readonly own: ReadonlyMap<string, string>;
+  readonly own: Map<string, string>;
   readonly peers: Peers;
+  readonly hasPolicies: boolean;
 }
 
 export function toSentSlice({ own, peers }: Slice): SentSlice {
-  return { own: new Map(Array.from(own, ([key, object]) => [key, object.metadata.resourceVersion])), peers };
+  const versions = new Map(Array.from(own, ([key, object]) => [key, object.metadata.resourceVersion]));
+  return { own: versions, peers, hasPolicies: hasPolicies(own) };
+}
+
+/** Namespaces come only with policies. */
+function hasPolicies(own: Slice["own"]): boolean {
+  return own.values().some(({ kind }) => kind === "Namespace");
+}
+
+/**
+ * The objects that further pods add to a slice, found without a look at its other pods. Undefined if the whole slice must be
+ * computed: one of its objects sums up several pods or has changed, or the list of namespaces would grow.
+ */
+export function planAddition(
+  board: string,
+  source: SliceSource,
+  sent: SentSlice,
+  pods: readonly Pod[],
+): SliceObject[] | undefined {
+  const { own, peers } = planSlice(board, source, sent.peers, pods);
+  const needsNamespaces = sent.hasPolicies
+    ? pods.some(({ metadata }) => !sent.own.has(`Namespace /${metadata.namespace}`))
+    : hasPolicies(own);
+  if (needsNamespaces || peers !== sent.peers) return undefined;
+  const differing = Array.from(own).filter(([key, { metadata }]) => sent.own.get(key) !== metadata.resourceVersion);
+  return differing.some(([key]) => sent.own.has(key) || key.startsWith(nodePrefix))
+    ? undefined
+    : differing.map(([, object]) => object);
 }
 
 /** The changes from the slice that was sent to a board to `next`; undefined if there are none. */

@@ -1,13 +1,16 @@
 /** Sends slices to the boards connected here: the whole slice first, then each change. */
+import type { Pod } from "#api/kinds/pod.ts";
 import { backoffMs } from "#lib/backoff.ts";
 import { type Clock, delay } from "#lib/clock.ts";
 import { messageOf } from "#lib/errors.ts";
 import type { Logger } from "#lib/logger.ts";
 import type { Random } from "#lib/random.ts";
 import type { BoardLinks, Hello } from "#protocol/board-link.ts";
+import { sliceKey } from "#protocol/board-link.ts";
 import { type PartQuestion, type Pieces, partCount } from "#protocol/slice-parts.ts";
 import { MessageInParts } from "./message-in-parts.ts";
-import { planChange, planSlice, type SentSlice, type SliceSource, toSentSlice } from "./plan.ts";
+import type { SliceChange } from "./peers.ts";
+import { planAddition, planChange, planSlice, type SentSlice, type SliceSource, toSentSlice } from "./plan.ts";
 import { SliceDigest } from "./slice-digest.ts";
 import { encodeMessage, encodeWhole } from "./slice-message.ts";
 
@@ -47,7 +50,8 @@ export interface SliceSenderOptions {
 export class SliceSender {
   readonly #options: SliceSenderOptions;
   readonly #sessions = new Map<string, Session>();
-  readonly #touched = new Set<string>();
+  /** The boards whose slices are due: in whole, or only for these further pods. */
+  readonly #touched = new Map<string, "whole" | Pod[]>();
   #cancelFlush: (() => void) | undefined;
   #cancelFlushOfAll: (() => void) | undefined;
 
@@ -108,13 +112,24 @@ export class SliceSender {
       });
       return;
     }
+    this.#touch(board, "whole");
+  }
+
+  /** Schedules an update of a slice that has only gained this pod. */
+  scheduleAddition(board: string, pod: Pod): void {
+    const due = this.#touched.get(board) ?? [];
+    if (due !== "whole") this.#touch(board, [...due, pod]);
+  }
+
+  #touch(board: string, due: "whole" | Pod[]): void {
     if (!this.#sessions.has(board)) return;
-    this.#touched.add(board);
-    this.#cancelFlush ??= clock.after(gatherMs, () => {
+    this.#touched.set(board, due);
+    this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => {
       this.#cancelFlush = undefined;
       const boards = Array.from(this.#touched);
       this.#touched.clear();
-      for (const name of boards) this.#sendChange(name);
+      for (const [name, added] of boards)
+        if (added === "whole" || !this.#sendAddition(name, added)) this.#sendChange(name);
     });
   }
 
@@ -164,12 +179,28 @@ export class SliceSender {
     session.arePeersDue = false;
     session.sent = toSentSlice(slice);
     if (change === undefined && !session.isTimeDue) return;
+    this.#sendNumbered(board, session, session.digest.digestOf(slice), change);
+  }
+
+  /** Returns false if the whole slice must be computed instead. */
+  #sendAddition(board: string, pods: readonly Pod[]): boolean {
+    const session = this.#sessions.get(board);
+    if (session?.sent === undefined || session.inParts !== undefined) return false;
+    const { sent, digest } = session;
+    const upserts = planAddition(board, this.#options.source, sent, pods);
+    if (upserts === undefined || upserts.length === 0) return false;
+    for (const object of upserts) sent.own.set(sliceKey(object), object.metadata.resourceVersion);
+    this.#sendNumbered(board, session, digest.digestWith(upserts, sent.peers), { upserts, removes: [] });
+    return true;
+  }
+
+  #sendNumbered(board: string, session: Session, digest: string, change: SliceChange | undefined): void {
     session.sequence += 1;
     const message = encodeMessage({
       type: "change",
       session: session.id,
       sequence: session.sequence,
-      digest: session.digest.digestOf(slice),
+      digest,
       upserts: [...(change?.upserts ?? [])],
       removes: [...(change?.removes ?? [])],
       ...(session.isTimeDue && this.#takeTime(session)),

@@ -3,6 +3,7 @@
 import { leaderIdentity } from "#api/leader-identity.ts";
 import { FleetPresence } from "#boards/presence/fleet-presence.ts";
 import type { PresenceChannel } from "#boards/presence/presence-reporter.ts";
+import type { SliceHooks } from "#boards/slice-hooks.ts";
 import { startBoards } from "#boards/start-boards.ts";
 import { runPeers } from "#capabilities/board-jobs/leader/run-peers.ts";
 import { ApiClient } from "#client/api-client.ts";
@@ -28,6 +29,8 @@ export class SmallFleet {
   readonly environment: Environment;
   readonly boards = new Map<string, SimulatedBoard>();
   readonly jobReports = new TestJobReports();
+  /** How often the voter has put an object into a slice that it computes. */
+  plannedObjects = 0;
   /** The time that schedules go by. */
   timeMs: () => number | undefined = () => this.test.clock.nowMs();
   readonly #abort = new AbortController();
@@ -60,6 +63,10 @@ export class SmallFleet {
 
   #run(): void {
     const { client, environment, socket } = this;
+    const count: SliceHooks["adapt"] = (_, object) => {
+      this.plannedObjects += 1;
+      return object;
+    };
     this.#lead();
     this.#ended = startBoards(
       {
@@ -67,7 +74,7 @@ export class SmallFleet {
         client,
         informers: new SharedInformers(client, environment),
         links: socket,
-        extensions: [...offlineSlices, runPeers(this.jobReports)],
+        extensions: [...offlineSlices, runPeers(this.jobReports), () => ({ adapt: count })],
         presence: this.#channel,
         voters: () => [{ node: "b1", address: "10.99.0.1:8883" }],
         onVotersChange: () => () => {},

@@ -42,7 +42,15 @@ async function readSavedPaths(board: string): Promise<unknown[]> {
   const touchAll = () => {
     isTouched = true;
   };
-  const hooks = savedPathSlices({ ...environment, client, informers, links: { send() {} }, touch() {}, touchAll });
+  const hooks = savedPathSlices({
+    ...environment,
+    client,
+    informers,
+    links: { send() {} },
+    touch() {},
+    touchAll,
+    addHeldPod() {},
+  });
   void informers.run(ending.signal);
   const pods = informers.for(podResource).cache;
   await eventually("the objects are read", () => isTouched && pods.size > 0);

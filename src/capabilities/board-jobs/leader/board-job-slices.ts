@@ -23,7 +23,7 @@ import { sameJson } from "#lib/same-json.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
 import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
 import { listOrderedBoards } from "../contract/board-job-status.ts";
-import { modelPodOf, type SliceOrder, sliceOrderKind, withOwnClaims } from "../contract/slice-order.ts";
+import { modelPodName, modelPodOf, type SliceOrder, sliceOrderKind, withOwnClaims } from "../contract/slice-order.ts";
 
 const byBoard = ({ metadata, status }: BoardJob): readonly string[] =>
   metadata.deletionTimestamp === undefined ? listOrderedBoards(status) : [];
@@ -35,15 +35,19 @@ const listOrderFacts = (job: BoardJob) => [
   byBoard(job).toSorted(),
 ];
 
+const modelSuffix = modelPodName("");
+
 const byOwnBoard = (claim: ApiObject): readonly string[] => [ownBoardOf(claim) ?? []].flat();
 
-export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
+export const boardJobSlices: SliceExtension = ({ informers, touch, addHeldPod }) => {
   const jobs = informers.for(boardJobResource);
   const jobsOn = jobs.cache.indexBy(byBoard);
   const jobsIn = jobs.cache.indexBy(indexByNamespace);
   const claims = informers.for(persistentVolumeClaimResource);
   const claimsOn = claims.cache.indexBy(byOwnBoard);
   const hasJobs = (board: string) => jobsOn.get(board).length > 0;
+  const findJobOf = ({ metadata: { namespace, name } }: Pod) =>
+    name.endsWith(modelSuffix) ? jobs.cache.get(`${namespace}/${name.slice(0, -modelSuffix.length)}`) : undefined;
   const touchBoardsOf = (concerned: Iterable<BoardJob>) => touch(Array.from(concerned).flatMap(byBoard));
   const touchUsers = (change: Change<ApiObject>) => {
     const names = oldAndNewObjects(change).flatMap((object) => [object.metadata.name, variantBaseName(object)]);
@@ -56,7 +60,10 @@ export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
   jobs.onChange((change) => {
     // Most writes only note the boards' states.
     if (change.type === "updated" && sameJson(listOrderFacts(change.old), listOrderFacts(change.object))) return;
-    touchBoardsOf(oldAndNewObjects(change));
+    const model = modelPodOf(change.object);
+    const isNew = change.type === "updated" && byBoard(change.old).length === 0;
+    if (!isNew || model === undefined) touchBoardsOf(oldAndNewObjects(change));
+    else for (const board of byBoard(change.object)) addHeldPod(board, modelForBoard(model, board));
   });
   claims.onChange((change) => touch(oldAndNewObjects(change).flatMap(byOwnBoard).filter(hasJobs)));
   informers.for(configMapResource).onChange(touchUsers);
@@ -77,14 +84,14 @@ export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
         .map(modelPodOf)
         .filter((model) => model !== undefined)
         .map((model) => modelForBoard(model, board)),
-    objectsFor: (board) => [
-      ...jobsOn
-        .get(board)
-        .map((job) => orderForBoard(job, board))
-        .filter((order) => order !== undefined),
+    objectsFor(board, pods) {
+      const orders = pods.flatMap((pod) => {
+        const job = findJobOf(pod);
+        return (job && orderForBoard(job, board)) ?? [];
+      });
       // A run must hear of a hold also if it mounts the claim by a path, or by an earlier template.
-      ...(hasJobs(board) ? claimsOn.get(board).map(fullObjectForBoard) : []),
-    ],
+      return orders.length === 0 ? [] : [...orders, ...claimsOn.get(board).map(fullObjectForBoard)];
+    },
   };
 };
 

@@ -40,7 +40,15 @@ it.each([
     });
     const { client, test } = fleet;
     const informers = new SharedInformers(client, fleet.environment);
-    const context = { ...fleet.environment, client, informers, links: fleet.socket, touch() {}, touchAll() {} };
+    const context = {
+      ...fleet.environment,
+      client,
+      informers,
+      links: fleet.socket,
+      touch() {},
+      touchAll() {},
+      addHeldPod() {},
+    };
     const source = informerSource(informers, () => [], [copySlices(context)], context.touchAll);
     const slices = {
       volumesOn: (board: string) =>
