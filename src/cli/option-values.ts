@@ -140,13 +140,21 @@ export function durationParser(option: string): (text: string) => number {
   };
 }
 
+/** Without a zone, a date is in the user's own, and a day begins at midnight. Undefined for a day that does not exist. */
+export function parseUserDate(text: string): Date | undefined {
+  const [, day, time = "00:00"] = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d.*))?$/.exec(text) ?? [];
+  const date = new Date(`${day}T${time}`);
+  return day !== undefined && !Number.isNaN(date.getTime()) && new Date(day).toISOString().startsWith(day)
+    ? date
+    : undefined;
+}
+
 /** Returns a parser for a past time: a date, or a duration before now in milliseconds. */
 export function pastTimeParser(option: string): (text: string) => Date | number {
   return (text) => {
     if (!/^\d{4}-/.test(text)) return durationParser(option)(text);
-    // Without a zone, a day begins at the user's midnight, as a time of the day is the user's.
-    const date = new Date(text.length === "2026-05-01".length ? `${text}T00:00` : text);
-    if (!Number.isNaN(date.getTime())) return date;
+    const date = parseUserDate(text);
+    if (date !== undefined) return date;
     throw new UsageError(`${option} ${quoted(text)} is not a date: write it as in 2026-05-01 or 2026-05-01T08:00:00Z`);
   };
 }

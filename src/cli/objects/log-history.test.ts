@@ -166,3 +166,9 @@ it("merges the lines of a board with a wrong clock in their true order", async (
   const { out } = await logs("--history deployment/web", [runOf("a", 1, 3), ahead]);
   expect(out.match(/\d+$/gm)).toEqual(["1", "3602", "3"]);
 });
+
+it.each(["2027-02-30", "2027-05"])("refuses --since %s, and takes no other day for it", async (date) => {
+  const { code, err } = await brambleCommand(`logs web --since ${date}`, { actions: {} });
+  expect(err).toContain("is not a date");
+  expect(code).not.toBe(0);
+});

@@ -41,6 +41,7 @@ export class HistoryFleet {
   readonly store: SingleVoterStore;
   /** The history's messages, each as its topic below the root and its title. */
   readonly published: string[] = [];
+  readonly payloads: string[] = [];
   run: Run;
   #leading = new AbortController();
 
@@ -124,8 +125,10 @@ export class HistoryFleet {
       signal,
     );
     void informers.run(signal);
-    const publish = (topic: string, payload: string) =>
-      void this.published.push(`${topic.split("/v1/")[1]} ${JSON.parse(payload).title}`);
+    const publish = (topic: string, payload: string) => {
+      this.published.push(`${topic.split("/v1/")[1]} ${JSON.parse(payload).title}`);
+      this.payloads.push(payload);
+    };
     void publishHistory(history, { ...environment, fleet: "home", outlets: { hasReaders: true, publish } }, signal);
     return { api, history, client, telemetry, stopping };
   }

@@ -18,5 +18,5 @@ export const failureAnnotation = "bramble.io/failure";
 /** On the ControllerRevision or ReplicaSet of a version that was replaced during its rollout: `abandoned`, or its failure. */
 export const fateAnnotation = "bramble.io/fate";
 
-/** Set by the fleet on a workload that has other annotations or labels of Bramble: who last changed its template. */
+/** Set by the fleet on a workload that has other annotations or labels of Bramble: who last changed its template. Also on the ConfigMaps and Secrets in its revisions. */
 export const changedByAnnotation = "bramble.io/changed-by";

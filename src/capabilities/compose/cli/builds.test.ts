@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { fullImageName } from "#api/rules/images/image-name.ts";
 import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { listTemplateChanges } from "#capabilities/rollouts/contract/history/template-changes.ts";
 import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { changeFiles } from "#test/support/git-server.ts";
@@ -75,4 +76,12 @@ it("changes nothing at an apply without a build, also if the services with `buil
 it("gives the build to the named service, and to the others at the next apply", async () => {
   expect(await listChangedBy("--profile maker same")).toEqual(["same"]);
   expect(await listChangedBy("--no-build")).toEqual(["mounts", "named", "spelt", "tagged"]);
+});
+
+it("lets the history tell a new build from new values", async () => {
+  const readTemplate = async () =>
+    (await fleet.get("/apis/apps/v1/namespaces/cold/deployments/sensor")).body.spec.template;
+  const before = await readTemplate();
+  await listChangedBy("--profile maker");
+  expect(listTemplateChanges(before, await readTemplate(), undefined)).toEqual(["build changed"]);
 });

@@ -9,7 +9,7 @@ export const historyCommands: CommandSet = {
     commands: {
       afterTelemetry(program) {
         namespacedCommand(program.command("history").description("show what has happened, and how long it took"), true)
-          .argument("[subject]", "an application, or board/NAME; by default the whole fleet")
+          .argument("[subject]", "an application, board/NAME or site/NAME; by default the whole fleet")
           .option("--since <time>", "a duration such as 7d, or a date such as 2027-05-01 or 2027-05-01T20:00", "1d")
           .addOption(formatOption())
           .action(async (subject: string | undefined, flags: HistoryFlags) =>

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from "vitest";
+import { nodeResource } from "#api/kinds/node.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { HistoryFleet } from "#test/support/history/history-fleet.ts";
 
@@ -7,6 +8,14 @@ async function openCommand() {
   onTestFinished(() => void vi.unstubAllEnvs());
   const fleet = await HistoryFleet.open();
   const { history, client } = fleet.run;
+  for (const [name, site] of Object.entries({ hall: "town", barn: "farm", loft: "new" })) {
+    const metadata = { name, labels: { "bramble.io/site": site } };
+    await client.create(nodeResource, nodeResource.schema.parse({ apiVersion: "v1", kind: "Node", metadata }));
+  }
+  const monthAgo = { type: "absence", title: "away", agoMs: 30 * 86_400_000 } as const;
+  history.record({ ...monthAgo, id: "barn", boards: ["barn"] });
+  history.record({ ...monthAgo, id: "hall", boards: ["hall"] });
+  history.record({ ...monthAgo, id: "closed", kind: "Site", name: "10.1.0.0/24", boards: ["pier"] });
   const absence = { type: "absence", title: "shed is offline", boards: ["shed"], lastedMs: 63_000 } as const;
   history.record({ ...absence, id: "old", agoMs: 2 * 86_400_000 });
   history.record({ ...absence, id: "away", agoMs: 600_000, count: 3, detail: "shop/wiki is Down." });
@@ -33,6 +42,9 @@ it.each([
   ["--since 2027-05-01T21:55", ["gone"]],
   ["--since 2027-05-01T19:45:00Z", ["away", "gone"]],
   ["board/shed", ["away"]],
+  ["site/farm --since 90d", ["barn"]],
+  ["site/10.1.0.0/24 --since 90d", ["closed"]],
+  ["site/new", []],
   ["wiki", ["gone"]],
   ["app/wiki -n shop", ["gone"]],
   ["deployment/wiki -n shop", ["gone"]],
@@ -47,6 +59,7 @@ it.each([
   ["--since 2027-02-30", "is no time"],
   ["shed", "for a board, write board/shed"],
   ["board/attic", "there is no board attic"],
+  ["site/moon", "there is no site moon"],
   ["pod/web", "name an application, or write board/NAME"],
 ])("refuses %s", async (words, message) => {
   const { code, err } = await (await openCommand())(`history ${words}`);

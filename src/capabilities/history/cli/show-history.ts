@@ -1,6 +1,8 @@
 /** Finds what `bramble history` is asked about, and prints its entries. */
 
 import { apiPath } from "#api/api-path.ts";
+import { groupIntoSites } from "#api/board-sites.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { findObject } from "#api/requests/plain-objects.ts";
 import { listFacts } from "#cli/answer.ts";
 import type { CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
@@ -8,6 +10,8 @@ import { findNamedApplication } from "#cli/objects/named-application.ts";
 import type { PlaceFlags } from "#cli/objects/object-options.ts";
 import { ObjectSession } from "#cli/objects/object-session.ts";
 import { ElsewhereError } from "#cli/objects/other-namespace.ts";
+import { parseUserDate } from "#cli/option-values.ts";
+import { ApiClient } from "#client/api-client.ts";
 import { createSender } from "#client/reply.ts";
 import { parseDurationMs } from "#lib/duration-text.ts";
 import { UsageError } from "#lib/errors.ts";
@@ -20,6 +24,8 @@ export interface HistoryFlags extends PlaceFlags {
 }
 
 const boardPattern = /^(?:board|node)s?\/([^/]+)$/;
+/** The name of a site without a label is its LAN, and has a slash. */
+const sitePattern = /^sites?\/(.+)$/;
 /** Also a workload, as `bramble logs` takes it. */
 const applicationPattern =
   /^(?:(?:app|application|deploy|deployment|sts|statefulset|ds|daemonset|job|cj|cronjob)s?\/)?([^/]+)$/;
@@ -64,18 +70,16 @@ export async function showHistory(
   for (const note of listHistoryNotes(page)) io.err(`Warning: ${note}\n`);
 }
 
-/** A date without a zone is in the local time, as the printed ones are. */
 function parseSince(text: string): NonNullable<HistoryFilter["since"]> {
   const durationMs = parseDurationMs(text);
   if (durationMs !== undefined) return { seconds: durationMs / 1000 };
-  const [, day, time = "00:00"] = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d.*))?$/.exec(text) ?? [];
-  const date = new Date(`${day}T${time}`);
-  if (day === undefined || Number.isNaN(date.getTime()) || !new Date(day).toISOString().startsWith(day))
+  const date = parseUserDate(text);
+  if (date === undefined)
     throw new UsageError(`--since ${JSON.stringify(text)} is no time: write 90m, 7d, 2027-05-01 or 2027-05-01T20:00`);
   return { time: date.toISOString() };
 }
 
-/** A board or an application that no longer exists is found by its entries. */
+/** A board, a site or an application that no longer exists is found by its entries. */
 async function findSubject(
   fleet: FleetConnection,
   io: CliContext,
@@ -84,6 +88,7 @@ async function findSubject(
 ): Promise<HistoryFilter> {
   const send = createSender(fleet.api);
   const [, board] = boardPattern.exec(subject) ?? [];
+  const [, site] = sitePattern.exec(subject) ?? [];
   const [, name] = applicationPattern.exec(subject) ?? [];
   if (board !== undefined) {
     const { entries } = await readHistory(send, { ...everything, board, limit: 1 });
@@ -91,7 +96,15 @@ async function findSubject(
       throw new UsageError(`there is no board ${board}, and none in the history: see \`bramble boards\``);
     return { board, namespace: flags.namespace };
   }
-  if (name === undefined) throw new UsageError(`cannot show ${subject}: name an application, or write board/NAME`);
+  if (site !== undefined) {
+    const { entries } = await readHistory(send, { ...everything, site, limit: 1 });
+    const listSites = async () => groupIntoSites((await new ApiClient(fleet.api).list(nodeResource)).items);
+    if (entries.length === 0 && !(await listSites()).some((each) => each.name === site))
+      throw new UsageError(`there is no site ${site}, and none in the history: see \`bramble sites\``);
+    return { site, namespace: flags.namespace };
+  }
+  if (name === undefined)
+    throw new UsageError(`cannot show ${subject}: name an application, or write board/NAME or site/NAME`);
   if (flags.allNamespaces) return { application: name };
   const miss = new UsageError(
     `there is no application ${name}, and none in the history; for a board, write board/${name}`,

@@ -10,6 +10,8 @@ type Subject = "detail" | "namespace" | "application" | "workload" | "kind" | "n
 /** An entry without dates, which the history adds by its own clock. It must hold no value of a Secret and no log line. */
 export interface HistoryDraft extends Readonly<Pick<HistoryEntry, "id" | "title" | Subject>>, Doubts {
   readonly type: EntryType;
+  /** Takes the place of `detail` for readers who may list the namespace's Secrets. It is on no topic. */
+  readonly fullDetail?: string | undefined;
   /** `info` by default. */
   readonly severity?: HistoryEntry["severity"] | undefined;
   readonly boards?: readonly string[] | undefined;

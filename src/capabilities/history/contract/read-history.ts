@@ -12,6 +12,8 @@ export interface HistoryFilter {
   /** The name of an application, or of one of its workloads. */
   readonly application?: string | undefined;
   readonly board?: string | undefined;
+  /** A site's label, or its LAN. */
+  readonly site?: string | undefined;
   /** Only the newest entries; 1000 by default. */
   readonly limit?: number | undefined;
 }
@@ -28,7 +30,7 @@ const historyPageSchema = z.object({
 });
 export type HistoryPage = z.infer<typeof historyPageSchema>;
 
-/** Returns the entries that the user's roles allow. Throws `ApiError`: 403 for a namespace or board that they do not. */
+/** Returns the entries that the user's roles allow. Throws `ApiError`: 403 for a namespace, board or site that they do not. */
 export async function readHistory(send: SendRequest, { since, ...filter }: HistoryFilter = {}): Promise<HistoryPage> {
   const start = since && ("seconds" in since ? { sinceSeconds: since.seconds } : { sinceTime: since.time });
   const given = Object.entries({ ...filter, ...start }).filter(([, value]) => value !== undefined);

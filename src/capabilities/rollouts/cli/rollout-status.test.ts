@@ -295,3 +295,15 @@ it("reports success only when the last stage's pods have lasted", async () => {
   expect(out).toContain("successfully rolled out");
   expect(out).not.toContain("waits");
 });
+
+it("calls no offline board done after a user's undo", async () => {
+  await fleet.create({ "bramble.io/auto-rollback": "true" });
+  fleet.small.boards.get("b4")?.cable.unplug();
+  await fleet.small.pass(20_000);
+  await fleet.setImage("v2");
+  await fleet.small.pass(lastStageMs);
+  await fleet.runs(["v1", "v2", "v2", "v2"]);
+  await rollout("undo");
+  await fleet.runs(["v1", "v1", "v1", "v1"]);
+  expect((await rollout("status --watch=false")).out).toMatch(/^b4 +offline +it ran this version when last seen$/m);
+});

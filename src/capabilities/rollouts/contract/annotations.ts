@@ -36,6 +36,9 @@ export const valuesDifferAnnotation = "bramble.io/values-differ";
 /** In the pod template of a Compose service: a hash of its files, credentials and built image. A change is a rollout. */
 export const contentAnnotation = "bramble.io/content";
 
+/** In the pod template of a Compose service: identifies the build of its image, so that the history can tell code from values. */
+export const builtImageAnnotation = "bramble.io/built-image";
+
 /** On a Compose service and its pods: what Kubernetes cannot express about their starts. It belongs to a Project's revision. */
 export const lifecycleKey = "bramble.io/lifecycle";
 

@@ -25,7 +25,7 @@ import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { pinStampAnnotation, valuesRecord } from "../contract/values/stamped-copies.ts";
 import { checkPinnedTemplates, completePins } from "./pins/admission.ts";
-import { forgetUndoOnApply, recordTemplateAuthor } from "./record-author.ts";
+import { forgetUndoOnApply, recordTemplateAuthor, recordValuesAuthor } from "./record-author.ts";
 import { keepCurrentRevision, refuseOnDelete, refuseSteeredService } from "./steered-services.ts";
 import { stopQuestionRules } from "./stop-question-rules.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
@@ -52,6 +52,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
       keepStampOnReplace,
       completePins,
       recordTemplateAuthor,
+      recordValuesAuthor,
       forgetUndoOnApply,
       validateVariantMetadata,
       addPodStamp,

@@ -132,6 +132,19 @@ it("tells of a rollback once, apart from the state, while two boards are offline
   expect(listAlerts()).toEqual([]);
 });
 
+it("calls no offline board done after a user has gone back to the revision that it ran", async () => {
+  const { until } = await watchShop({ till: "till:1" }, ["b4"]);
+  await until("one is offline", ({ desired }) => desired === 3);
+  await patch({ metadata: { annotations: { "bramble.io/rollout-policy": null } } });
+  for (const till of ["till:2", "till:1"]) {
+    await fleet.apply({ till });
+    await until("it has begun", ({ revision }) => revision?.number === Number(till.at(-1)));
+    await fleet.is("Complete");
+  }
+  const { boards = [] } = await until("it has ended", ({ complete }) => complete);
+  expect(boards.map(({ step }) => step)).toEqual(["done", "done", "done", "owed"]);
+});
+
 it("names the service that fails, and makes one alert of all that do", async () => {
   const { until, listAlerts } = await watchShop({ db: "db:1", till: "till:1" });
   await patch({ metadata: { annotations: { "bramble.io/rollout-policy": null } } });

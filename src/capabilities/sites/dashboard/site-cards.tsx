@@ -58,6 +58,9 @@ function SiteCard({ site }: { readonly site: SiteOverview }) {
         {`Without its uplink, this site ${describeSiteAlone(site)}. Its absence raises an alert ${describeAlertDelay(site)}.`}
       </p>
       {applications.length > 0 && <SiteApplications applications={applications} />}
+      <p>
+        <a href={hrefOf({ view: "added", name: "history", path: ["sites", name] })}>What happened here</a>
+      </p>
     </section>
   );
 }

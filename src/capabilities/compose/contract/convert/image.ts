@@ -1,6 +1,7 @@
 /** A service's image, and how to build it. */
 
 import { fullImageName } from "#api/rules/images/image-name.ts";
+import { builtImageAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { findBuildOfService } from "#migrations/contract/service-builds.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Place } from "../notes.ts";
@@ -71,8 +72,10 @@ function readMountedImage(mount: Value): string | undefined {
 /** Makes the build of an image a part of the pod, so that a new one replaces the pod. Returns whether there is a build. */
 export function followBuild(image: string, pod: DraftPod, { options }: Conversion, service?: Value): boolean {
   const version = options.builds?.get(fullImageName(image)) ?? findBuildOfService(options.builds, service?.key);
-  if (version !== undefined) pod.contents.push(version);
-  return version !== undefined;
+  if (version === undefined) return false;
+  pod.contents.push(version);
+  pod.addToAnnotation(builtImageAnnotation, version);
+  return true;
 }
 
 export function convertImage(service: Value, pod: DraftPod, conversion: Conversion): Fields {

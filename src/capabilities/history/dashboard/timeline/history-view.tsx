@@ -1,4 +1,4 @@
-/** The history of the fleet, of a board (`boards/NAME`) or of an application (`applications/NAMESPACE/NAME`). */
+/** The history of the fleet, of a board (`boards/NAME`), of a site (`sites/NAME`) or of an application (`applications/NAMESPACE/NAME`). */
 import { useSignal } from "@preact/signals";
 import { Choices, Filter, Nothing, Page } from "#dashboard/parts/page.tsx";
 import { Answered } from "#dashboard/parts/use-answer.tsx";
@@ -23,7 +23,7 @@ const pageSize = 500;
 
 export function HistoryView({ path }: { readonly path: readonly string[] }) {
   const subject = parseSubject(path);
-  const name = subject.board ?? subject.application;
+  const name = subject.board ?? subject.site ?? subject.application;
   if (name === undefined)
     return (
       <Page title="History">
@@ -82,6 +82,7 @@ function Entries({ subject, firstDays }: { readonly subject: HistoryFilter; read
 
 function parseSubject([type, first, second]: readonly string[]): HistoryFilter {
   if (type === "boards" && first) return { board: first };
+  if (type === "sites" && first) return { site: first };
   return type === "applications" && first && second ? { namespace: first, application: second } : {};
 }
 

@@ -2,9 +2,12 @@ import { expect, it } from "vitest";
 import { tokenSecretName, tokenSecretType } from "#api/board-token.ts";
 import type { ApiRequest, Identity } from "#api/exchange.ts";
 import { nodeResource } from "#api/kinds/node.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
 import { accessGrants, buildGrant } from "#protocol/access/account-grants.ts";
 import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
 import { HistoryFleet } from "#test/support/history/history-fleet.ts";
+import { historyPath } from "../../contract/read-history.ts";
+import { historyPrefix } from "../record/stored-entry.ts";
 
 const groups = ["system:masters"];
 const anna = { user: "system:serviceaccount:bramble-access:anna", groups };
@@ -32,6 +35,7 @@ async function openFleet() {
     const contentType = request.method === "PATCH" ? "application/merge-patch+json" : "application/json";
     const reply = await fleet.run.api.request({ contentType, ...request }, identity, { isInProcess });
     expect(reply.status, JSON.stringify(reply.body)).toBeLessThan(300);
+    return reply;
   }
   async function told() {
     await fleet.pass(12);
@@ -55,7 +59,7 @@ it("tells of one apply in one entry, with images and names but no values", async
     await send({ method: "DELETE", path });
   expect(await told()).toEqual([
     "anna deployed default/wiki | web created: image web:1; db created: image web:1",
-    "anna changed default/wiki | web: image web:1 -> web:2, variable TOKEN added; db: scaled from 1 to 3; a Secret changed",
+    "anna changed default/wiki | web: image web:1 -> web:2, variable TOKEN added; db: scaled from 1 to 3; Secret env: key PASSWORD added",
     "anna deleted default/wiki | web deleted: image web:2; db deleted: image web:1",
   ]);
 });
@@ -274,4 +278,77 @@ it("tells of a Project's revision, of its pause and of its undo in one entry eac
     "anna changed default/wiki | rollout paused",
     "default/wiki went back to its last good version | from revision 2 to 1: screen, web",
   ]);
+});
+
+it("tells of pins and unpins with their revisions, also in the boards' histories", async () => {
+  const { fleet, send, told } = await openFleet();
+  const path = "/apis/apps/v1/namespaces/default/daemonsets";
+  const { metadata, spec } = buildDeployment("wiki");
+  const { body } = await send({ method: "POST", path, body: { metadata, spec } });
+  const owner = {
+    apiVersion: "apps/v1",
+    kind: "DaemonSet",
+    name: "wiki",
+    uid: Object(body).metadata.uid,
+    controller: true,
+  };
+  const revision = {
+    metadata: { name: "wiki-a", labels: { "controller-revision-hash": "a" }, ownerReferences: [owner] },
+    revision: 3,
+    data: { spec: { template: spec.template } },
+  };
+  const revisions = "/apis/apps/v1/namespaces/default/controllerrevisions";
+  await send({ method: "POST", path: revisions, body: revision }, { user: "x", groups }, true);
+  for (const boards of [["b1", "b2"], ["b2"], undefined]) {
+    await told();
+    const pins = boards && JSON.stringify([{ boards, version: "a", since: "2027-05-01T20:00:00Z" }]);
+    const annotations = { "bramble.io/pinned-boards": pins ?? null };
+    await send({ method: "PATCH", path: `${path}/wiki`, body: { metadata: { annotations } } });
+  }
+  expect((await told()).slice(1)).toEqual([
+    "anna changed default/wiki | wiki: b1, b2 pinned to revision 3",
+    "anna changed default/wiki | wiki: b1 unpinned",
+    "anna changed default/wiki | wiki: b2 unpinned",
+  ]);
+  expect((await fleet.read({ board: "b1" })).entries).toHaveLength(2);
+});
+
+it("shows old and new values only to those who may list Secrets, and a Secret's values to nobody", async () => {
+  const { fleet, send, told } = await openFleet();
+  const asFleet = (path: string, body: object) => send({ method: "POST", path, body }, { user: "x", groups }, true);
+  const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
+  const rules = [{ apiGroups: [""], resources: ["events", "configmaps"], verbs: ["list"] }];
+  await asFleet(`${rbac}/roles`, { metadata: { name: "viewer" }, rules });
+  await asFleet(`${rbac}/rolebindings`, {
+    metadata: { name: "viewer" },
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "viewer" },
+    subjects: [{ kind: "User", name: "vera" }],
+  });
+  await asFleet(`${core}/configmaps`, { metadata: { name: "env", labels }, data: { MODE: "eco", FILE: "short" } });
+  await asFleet(`${core}/secrets`, { metadata: { name: "env", labels }, stringData: { PASSWORD: "horse" } });
+  const data = { MODE: "fast", FILE: "long".repeat(20) };
+  await send({ method: "PATCH", path: `${core}/configmaps/env`, body: { data } });
+  await send({ method: "PATCH", path: `${core}/secrets/env`, body: { stringData: { PASSWORD: "battery" } } });
+  await told();
+  const metadata = {
+    name: "env-b1",
+    labels: { [variantOfLabel]: "env" },
+    annotations: { "bramble.io/nodes": "kubernetes.io/hostname=b1" },
+  };
+  await send({ method: "POST", path: `${core}/configmaps`, body: { metadata, data: { MODE: "off" } } });
+  expect(await told()).toEqual([
+    'anna changed default/wiki | ConfigMap env: key MODE: "eco" -> "fast", key FILE changed; Secret env: key PASSWORD changed',
+    'anna changed default/wiki | ConfigMap env-b1 created: key MODE for b1: none -> "off"',
+  ]);
+  const { entries } = await fleet.read({}, { user: "vera", groups: [] });
+  expect(entries.map(({ detail }) => detail)).toEqual([
+    "ConfigMap env: key MODE changed, key FILE changed; a Secret changed",
+    "ConfigMap env-b1 created: key MODE added for b1",
+  ]);
+  const raw = await fleet.run.api.request({ method: "GET", path: historyPath }, { user: "vera", groups: [] });
+  expect(JSON.stringify([raw.body, fleet.payloads])).not.toMatch(/eco|PASSWORD/);
+  expect(fleet.payloads.join()).toContain("MODE");
+  const { items } = await fleet.store.reader.range({ prefix: historyPrefix });
+  expect(JSON.stringify(items)).not.toMatch(new RegExp(`horse|battery|${btoa("horse")}|${btoa("battery")}`));
+  expect((await fleet.read({ board: "b1" })).entries).toHaveLength(1);
 });

@@ -1,16 +1,18 @@
 /** Gathers each author's writes on this voter, so that one apply is one entry and a busy program gives few. */
+
 import type { ObjectWrite } from "#apiserver/api-plugin.ts";
 import type { StreamedChange } from "#apiserver/streams/upgrade.ts";
 import type { Clock } from "#lib/clock.ts";
 import { epochMs } from "#lib/dates.ts";
 import { fnv1a } from "#lib/fnv.ts";
 import { Rates } from "#lib/rates.ts";
-import type { History } from "../../contract/draft.ts";
+import type { FleetHistory } from "../record/fleet-history.ts";
 import { findAuthor, nameUser } from "./authors.ts";
 import { describeRestore } from "./claim-restore.ts";
 import { describeWrite } from "./describe-write.ts";
 import { describeFleetUpdate } from "./fleet-update.ts";
 import { type Author, describeBatch, joinChanges, type ObjectChange } from "./plan.ts";
+import { readRelatedObjects } from "./related-objects.ts";
 
 /** A batch ends after this time without a write, or at the latest after `batchMsMax`. */
 const quietMs = 5_000;
@@ -31,26 +33,28 @@ interface OpenBatch {
 }
 
 export class ChangeRecorder {
-  readonly #history: History;
+  readonly #history: FleetHistory;
   readonly #clock: Clock;
   readonly #batches = new Map<string, OpenBatch>();
   readonly #people = new Rates(personLimits);
   readonly #programs = new Rates(programLimits);
   #sequence = 0;
 
-  constructor(history: History, clock: Clock) {
+  constructor(history: FleetHistory, clock: Clock) {
     this.#history = history;
     this.#clock = clock;
   }
 
-  noteWrite(write: ObjectWrite): void {
+  async noteWrite(write: ObjectWrite): Promise<void> {
     const author = findAuthor(write);
     if (author === undefined) {
       const result = write.isInProcess ? (describeFleetUpdate(write) ?? describeRestore(write)) : undefined;
       if (result !== undefined) this.#history.record(result);
       return;
     }
-    const change = describeWrite(write, author);
+    // An entry with fewer facts is better than none.
+    const related = await readRelatedObjects(this.#history.store, write).catch(() => ({}));
+    const change = describeWrite(write, author, related);
     if (change !== undefined) this.#noteChange(`writes of ${author.name}`, author, change);
   }
 

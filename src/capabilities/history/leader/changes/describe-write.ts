@@ -10,8 +10,17 @@ import { keptSecretType } from "#capabilities/compose/contract/annotations.ts";
 import { accessGrants, telemetryGrants } from "#protocol/access/account-grants.ts";
 import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
 import { nameUser } from "./authors.ts";
-import { describeApply, isProject, listDifferences, listImagesAndPodChanges, readField } from "./differences.ts";
+import {
+  describeApply,
+  isProject,
+  isValues,
+  listDifferences,
+  listImagesAndPodChanges,
+  readField,
+} from "./differences.ts";
+import { describePins, describeValues } from "./pins-and-values.ts";
 import type { Author, ObjectChange } from "./plan.ts";
+import type { RelatedObjects } from "./related-objects.ts";
 
 const ignoredKinds = ["Event", "Lease", "Endpoints", "EndpointSlice", "CertificateSigningRequest", "LoadedImage"];
 const recordedSubresources = [undefined, "scale", "resize"];
@@ -35,6 +44,7 @@ const differencesMax = 12;
 export function describeWrite(
   { resource, subresource, before, after }: ObjectWrite,
   author: Author,
+  { revisions = [], base }: RelatedObjects,
 ): ObjectChange | undefined {
   const object = after ?? before;
   if (object === undefined || !recordedSubresources.includes(subresource) || isBookkeeping(object)) return undefined;
@@ -44,7 +54,11 @@ export function describeWrite(
   // An operator's objects follow from their owner. Anybody can name an owner, so that hides no other author's write.
   if (author.isProgram && verb !== "deleted" && controllerOf(object) !== undefined) return undefined;
   const { kind, metadata } = object;
-  const differences = verb === "changed" && before !== undefined ? listDifferences(before, object) : summarize(object);
+  const others = verb === "changed" && before !== undefined ? listDifferences(before, object) : summarize(object);
+  const ofBoards = isValues(object)
+    ? describeValues(before as typeof object | undefined, isDeleted ? undefined : object, object)
+    : describePins(before ?? object, object, revisions);
+  const differences = [...ofBoards.differences, ...others];
   if (verb === "changed" && differences.length === 0) return undefined;
   const { group, plural } = resource;
   const isWorkload = ["apps", "batch"].includes(group) && workloadResourceNames.some((each) => each === plural);
@@ -56,13 +70,19 @@ export function describeWrite(
     kind: !isViewable && viewableKinds.includes(kind) ? `${kind}.${group}` : kind,
     name: metadata.name,
     namespace: metadata.namespace,
-    application: metadata.namespace && (findGroup(metadata)?.name ?? (isWorkload ? metadata.name : undefined)),
+    application:
+      metadata.namespace &&
+      (findGroup(metadata)?.name ??
+        (base && findGroup(base.metadata)?.name) ??
+        (isWorkload ? metadata.name : undefined)),
     resource: isWorkload ? plural : undefined,
     needs: isViewable ? undefined : { group, resource: plural },
     plainName: findPlainName(object),
     isProjectFile: isProjectFile(object),
     isProject: isProject(object),
     differences: differences.slice(0, differencesMax),
+    fullDifferences: ofBoards.fullDifferences && [...ofBoards.fullDifferences, ...others].slice(0, differencesMax),
+    boards: ofBoards.boards,
   };
 }
 

@@ -1,6 +1,8 @@
 /** Lists what a write has changed. It names fields and keys, and shows only images, numbers of pods and boards' labels. Pure. */
 
-import { isNode } from "#api/kinds/kind-guards.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import { isConfigMap, isNode, isSecret } from "#api/kinds/kind-guards.ts";
+import type { Secret } from "#api/kinds/secret.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { isPlainObject } from "#api/meta/schema.ts";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
@@ -21,18 +23,17 @@ import { sameJson } from "#lib/same-json.ts";
 /** Bramble's own annotations are mostly orders, whose results have entries. The others are the clients' bookkeeping. */
 const hiddenAnnotation = /^((kubectl\.|deployment\.)?kubernetes\.io|meta\.helm\.sh|bramble\.io)\//;
 const settingAnnotation = /^bramble\.io\/(updates?|auto-rollback|standby|copies|backup)/;
-const fieldsOfTheirOwn = ["metadata", "status", "spec", "data", "binaryData"];
 
 export function listDifferences(before: ApiObject, after: ApiObject): string[] {
   const isBoard = isNode(after);
   const compare = (...path: string[]) => listChangedKeys(readField(before, path), readField(after, path));
   const { labels = {} } = after.metadata;
+  const fieldsOfTheirOwn = ["metadata", "status", "spec", ...(isValues(after) ? ["data", "binaryData"] : [])];
   return [
     ...listImagesAndPodChanges(before, after),
     ...(isProject(after)
       ? describeApply(before as Project, after)
       : compare("spec").flatMap((change) => describeSetting(before, after, change))),
-    ...[...compare("data"), ...compare("binaryData")].map(({ key, verb }) => `key ${key} ${verb}`),
     ...compare().flatMap(({ key, verb }) => (fieldsOfTheirOwn.includes(key) ? [] : `${key} ${verb}`)),
     ...compare("metadata", "labels")
       .filter((change) => !isProjectMark(after, change))
@@ -42,6 +43,10 @@ export function listDifferences(before: ApiObject, after: ApiObject): string[] {
     ...compare("metadata", "annotations").flatMap((change) => describeAnnotation(after, change)),
     ...(isBoard ? listDiscarded(before, after) : []),
   ];
+}
+
+export function isValues(object: ApiObject): object is ConfigMap | Secret {
+  return isConfigMap(object) || isSecret(object);
 }
 
 export function isProject(object: ApiObject): object is Project {

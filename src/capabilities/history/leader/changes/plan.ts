@@ -28,6 +28,10 @@ export interface ObjectChange {
   /** Whether the object is the application's Project, whose differences are those of the whole application. */
   readonly isProject?: boolean;
   readonly differences: readonly string[];
+  /** The same with old and new values, for `fullDetail`. */
+  readonly fullDifferences?: readonly string[] | undefined;
+  /** The boards that a pin or a value is meant for. */
+  readonly boards?: readonly string[];
 }
 
 export interface Batch {
@@ -49,7 +53,13 @@ const steeringActions = ["stopped", "started", "restarted"];
 /** Joins two changes of the same object. */
 export function joinChanges(first: ObjectChange, next: ObjectChange): ObjectChange {
   if (next.verb !== "changed") return first.verb === "deleted" ? { ...next, verb: "changed" } : next;
-  return { ...first, differences: [...new Set([...first.differences, ...next.differences])].slice(0, 12) };
+  const join = (pick: (change: ObjectChange) => readonly string[]) => [...new Set([first, next].flatMap(pick))];
+  return {
+    ...first,
+    differences: join(({ differences }) => differences).slice(0, 12),
+    fullDifferences: join(({ differences, fullDifferences = differences }) => fullDifferences).slice(0, 12),
+    boards: join(({ boards = [] }) => boards),
+  };
 }
 
 export function describeBatch(batch: Batch): Words[] {
@@ -66,7 +76,7 @@ export function describeBatch(batch: Batch): Words[] {
     title: `${author.name} ${words.title}${author.reason === undefined ? "" : `, for ${author.reason}`}`,
     user: author.name,
   });
-  if (omitted === 0 && groups.length <= entriesMax) return groups.map(describeGroup).map(by);
+  if (omitted === 0 && groups.length <= entriesMax) return groups.map(describeForAllReaders).map(by);
   if (omitted === 0 && byNamespace.length <= entriesMax) return byNamespace.map((each) => by(describeMany(each, 0)));
   const words = describeMany(told, omitted);
   return [by(omitsElsewhere ? { type: "change", title: `made ${told.length + omitted} changes` } : words)];
@@ -81,6 +91,19 @@ function groupByApplication(changes: readonly ObjectChange[]): ObjectChange[][] 
     return joined ?? `/${needs === undefined && kind !== "Node" ? "" : kind}`;
   });
   return [...groups.values()];
+}
+
+function describeForAllReaders(changes: readonly ObjectChange[]): Words {
+  const words = describeGroup(changes);
+  const { detail } = describeGroup(
+    changes.map(({ needs, differences, fullDifferences = differences, ...change }) => ({
+      ...change,
+      needs: change.kind === "Secret" ? undefined : needs,
+      differences: fullDifferences,
+    })),
+  );
+  const boards = words.boards ?? [...new Set(changes.flatMap(({ boards = [] }) => boards))];
+  return { ...words, boards, fullDetail: detail === words.detail ? undefined : detail };
 }
 
 function describeGroup(changes: readonly ObjectChange[]): Words {

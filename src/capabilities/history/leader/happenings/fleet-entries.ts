@@ -1,10 +1,30 @@
-/** The entries about upgrades and sent alerts. Each compares two states of an object. Pure. */
+/** The entries about replaced boards, upgrades and sent alerts. Each compares two states of an object. Pure. */
 
+import type { Node } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { boardReplaced } from "#api/rules/scheduling/board-taints.ts";
 import type { AlertReceiver } from "#capabilities/monitoring/contract/alert-receiver.ts";
 import { upgradeName } from "#capabilities/upgrades/contract/orders.ts";
 import type { Upgrade } from "#capabilities/upgrades/contract/upgrade.ts";
 import { receiversPage } from "#telemetry/attention/problem-page.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
+
+/** The successor takes over the old board's Node, so no write of a user shows it. */
+export function describeReplacement(old: Node, node: Node): HistoryDraft | undefined {
+  const isReplaced = ({ status }: Node) => findCondition(status.conditions, "Ready")?.reason === boardReplaced;
+  if (isReplaced(old) || !isReplaced(node)) return undefined;
+  const { name, uid, resourceVersion } = node.metadata;
+  return {
+    id: `replacement:${uid}.${resourceVersion}`,
+    type: "change",
+    title: `${name} was replaced by a new board`,
+    detail: "The fleet no longer accepts the old one.",
+    kind: "Node",
+    name,
+    boards: [name],
+    page: `#/boards/${name}`,
+  };
+}
 
 /** A refused or stopped upgrade needs attention, and so has an entry already. */
 export function describeUpgrade(old: Upgrade, { metadata, spec, status }: Upgrade): HistoryDraft | undefined {

@@ -1,7 +1,15 @@
 import { expect, it } from "vitest";
 import type { ApiRequest } from "#api/exchange.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
-import { type CopyPlan, copyPlanAnnotation } from "#capabilities/volumes/contract/copy-plan.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { buildSuccessorNode } from "#apiserver/joining/approval/approved-node.ts";
+import {
+  type CopyPlan,
+  copyPlanAnnotation,
+  copyPlanOrder,
+  createInitialPlan,
+} from "#capabilities/volumes/contract/copy-plan.ts";
 import { createSender } from "#client/reply.ts";
 import { HistoryFleet } from "#test/support/history/history-fleet.ts";
 import { describeMove } from "./data-entries.ts";
@@ -63,7 +71,11 @@ it("tells of a move or a promotion when the new board has the volume, and of non
     persistentVolumeResource.schema.parse({
       apiVersion: "v1",
       kind: "PersistentVolume",
-      metadata: { name: "v", annotations: { [copyPlanAnnotation]: JSON.stringify(plan) } },
+      metadata: {
+        name: "v",
+        labels: { [boardLabel]: plan.source },
+        annotations: { [copyPlanAnnotation]: JSON.stringify(plan) },
+      },
       spec: { claimRef: { namespace: "shop", name: "db" } },
     });
   const tell = (old: CopyPlan, plan: CopyPlan) => describeMove(volumeWith(old), volumeWith(plan))?.title;
@@ -75,4 +87,53 @@ it("tells of a move or a promotion when the new board has the volume, and of non
   expect(tell(first, { ...moved, former: [{ board: "a", epoch: 2, fate: "aside" }] })).toBe(
     "The claim shop/db went on with its copy on b",
   );
+});
+
+it("tells of a replaced board, and of the true source of each claim's data", async () => {
+  const fleet = await HistoryFleet.open();
+  const { client } = fleet.run;
+  async function patch(path: string, body: object) {
+    const contentType = "application/merge-patch+json";
+    await createSender(client.transport)({ method: "PATCH", path: `/api/v1/${path}`, body, contentType });
+    await fleet.pass(1);
+  }
+  const node = await client.create(
+    nodeResource,
+    nodeResource.schema.parse({ apiVersion: "v1", kind: "Node", metadata: { name: "b" } }),
+  );
+  const first = createInitialPlan("a");
+  const volume = persistentVolumeResource.schema.parse({
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: { name: "v", labels: { [boardLabel]: "a" }, annotations: copyPlanOrder.entry(first) },
+    spec: {
+      claimRef: { namespace: "default", name: "db" },
+      accessModes: ["ReadWriteOnce"],
+      capacity: { storage: "1Gi" },
+      hostPath: { path: "/v" },
+    },
+  });
+  await client.create(persistentVolumeResource, volume);
+  await fleet.pass(1);
+  // A recovery from a backup changes the label, and the leader's plan follows.
+  await patch("persistentvolumes/v", { metadata: { labels: { [boardLabel]: "b" } } });
+  const followed: CopyPlan = { ...first, source: "b", epoch: 2, former: [{ board: "a", epoch: 2, fate: "aside" }] };
+  await patch("persistentvolumes/v", { metadata: { annotations: copyPlanOrder.entry(followed) } });
+  for (const report of [
+    { trash: [{ id: "0000000b", name: "v", reason: "deleted", keepMs: 1 }] },
+    { begun: [{ volume: "v", id: "0000000b" }] },
+    { begun: [{ volume: "v", id: "0000000c", problem: "it is gone" }] },
+    { begun: [{ volume: "v", id: "empty-1" }] },
+  ])
+    await patch("nodes/b", { metadata: { annotations: { "bramble.io/volumes": JSON.stringify(report) } } });
+  await patch("nodes/b/status", {
+    status: buildSuccessorNode(node, { node: "b", labels: {}, replaces: true }, []).status,
+  });
+  await fleet.pass(5);
+  expect((await fleet.read({ board: "b" })).entries.map(({ title }) => title)).toEqual([
+    "The claim default/db was assigned to b, without its data on a",
+    "The claim default/db got its data from the trash of b",
+    "The claim default/db began empty on b",
+    "b was replaced by a new board",
+  ]);
 });

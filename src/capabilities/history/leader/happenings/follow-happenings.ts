@@ -12,22 +12,32 @@ import { standbyResource } from "#capabilities/sites/contract/standby.ts";
 import { upgradeResource } from "#capabilities/upgrades/contract/upgrade.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 import type { HistorySource } from "../history-source.ts";
-import { describeDrain, describeMove, describePathRestore, describeTakeover } from "./data-entries.ts";
-import { describeSentAlerts, describeUpgrade } from "./fleet-entries.ts";
+import {
+  describeAssignment,
+  describeBeginnings,
+  describeDrain,
+  describeMove,
+  describePathRestore,
+  describeTakeover,
+} from "./data-entries.ts";
+import { describeReplacement, describeSentAlerts, describeUpgrade } from "./fleet-entries.ts";
 
 export const followHappenings: HistorySource = (history, { informers }) => {
+  const volumes = informers.for(persistentVolumeResource).cache;
   function watch<T extends ApiObject>(
     resource: Resource<T>,
-    describe: (old: T, object: T) => HistoryDraft | undefined,
+    describe: (old: T, object: T) => HistoryDraft | HistoryDraft[] | undefined,
   ) {
     informers.for(resource).onChange((change) => {
       if (change.type !== "updated" || change.old.metadata.uid !== change.object.metadata.uid) return;
-      const draft = describe(change.old, change.object);
-      if (draft !== undefined) history.record(draft);
+      for (const draft of [describe(change.old, change.object) ?? []].flat()) history.record(draft);
     });
   }
   watch(persistentVolumeResource, describeMove);
+  watch(persistentVolumeResource, describeAssignment);
+  watch(nodeResource, (old, node) => describeBeginnings(old, node, (name) => volumes.get(name)));
   watch(nodeResource, describeDrain);
+  watch(nodeResource, describeReplacement);
   watch(standbyResource, describeTakeover);
   watch(backupScheduleResource, describePathRestore);
   watch(upgradeResource, describeUpgrade);

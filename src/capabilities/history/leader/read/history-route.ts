@@ -2,8 +2,14 @@
 
 import { z } from "zod";
 import { ApiError } from "#api/api-error.ts";
+import { mapBoardsToSites } from "#api/board-sites.ts";
+import { isNode } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { formatTime } from "#api/meta/time.ts";
 import type { FilteredRequest } from "#apiserver/api-plugin.ts";
+import { decodeObject } from "#apiserver/storage/object-codec.ts";
+import { collectionPrefix } from "#apiserver/storage/object-key.ts";
+import type { PluginStore } from "#apiserver/storage/plugin-store.ts";
 import { historyPageFields } from "#previous-release/contract/history-page.ts";
 import type { HistoryPage } from "../../contract/read-history.ts";
 import type { FleetHistory } from "../record/fleet-history.ts";
@@ -19,17 +25,20 @@ const querySchema = z.object({
   namespace: z.string().min(1).optional(),
   application: z.string().min(1).optional(),
   board: z.string().min(1).optional(),
+  site: z.string().min(1).optional(),
   limit: z.coerce.number().int().positive().default(1000),
 });
 
 const nodes = { group: "", resource: "nodes" };
 const events = { group: "", resource: "events" };
+const secrets = { group: "", resource: "secrets" };
 
 export async function answerHistory(history: FleetHistory, request: FilteredRequest): Promise<HistoryPage> {
   const { sinceSeconds, sinceTime, limit, ...filter } = parseQuery(request.query);
   if (filter.namespace !== undefined) await request.requireList(events, filter.namespace);
-  if (filter.board !== undefined) await request.requireList(nodes, "");
+  if ((filter.board ?? filter.site) !== undefined) await request.requireList(nodes, "");
   const { store } = history;
+  const isOfSite = await createSiteCheck(store, filter.site);
   const now = await history.now();
   const spanMs = sinceTime === undefined ? sinceSeconds * 1000 : now.dateMs - Date.parse(sinceTime);
   const mayRead = createEntryCheck(history, request);
@@ -55,7 +64,9 @@ export async function answerHistory(history: FleetHistory, request: FilteredRequ
     isPastSpan ||= entry.writtenMs < now.ms - spanMs;
     if (!lastedInto(entry, spanMs, now)) continue;
     const part = isWhole ? entry : await findOwnShare(entry, store, mayReadNamespace);
-    if (part !== undefined && matchesFilter(part, filter) && (await mayRead(part))) found.push(part);
+    if (part === undefined || !matchesFilter(part, filter) || !isOfSite(part) || !(await mayRead(part))) continue;
+    const showsAll = part.fullDetail !== undefined && (await mayRead({ ...part, needs: secrets }));
+    found.push(showsAll ? { ...part, detail: part.fullDetail } : part);
   }
   const shown = groupEntries(found.reverse().sort((one, other) => one.startMs - other.startMs));
   return {
@@ -77,9 +88,20 @@ function parseQuery(query: FilteredRequest["query"]): z.infer<typeof querySchema
 function createEntryCheck({ store }: FleetHistory, { mayList }: FilteredRequest) {
   const uids = new Map<string, string | undefined>();
   return async ({ namespace, namespaceUid, needs }: StoredEntry): Promise<boolean> => {
-    if (needs !== undefined && !(await mayList(needs, namespace ?? ""))) return false;
-    if (namespace === undefined || (await mayList(events, ""))) return true;
+    if (namespace === undefined) return needs === undefined || mayList(needs, "");
     if (!uids.has(namespace)) uids.set(namespace, await findNamespaceUid(store, namespace));
-    return namespaceUid !== undefined && namespaceUid === uids.get(namespace);
+    const scope = namespaceUid !== undefined && namespaceUid === uids.get(namespace) ? namespace : "";
+    return (await mayList(events, scope)) && (needs === undefined || mayList(needs, scope));
   };
+}
+
+/** A site has its own entries, and those of the boards that are in it now. */
+async function createSiteCheck({ reader }: PluginStore, site: string | undefined) {
+  if (site === undefined) return () => true;
+  const { items } = await reader.range({ prefix: collectionPrefix(nodeResource, undefined) });
+  const sites = mapBoardsToSites(
+    items.map(({ value, modRevision }) => decodeObject(value, modRevision)).filter(isNode),
+  );
+  return ({ kind, name, boards = [] }: StoredEntry) =>
+    (kind === "Site" && name === site) || boards.some((board) => sites.get(board)?.name === site);
 }

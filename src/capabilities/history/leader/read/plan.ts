@@ -11,7 +11,7 @@ const dateMsMin = Date.UTC(2026, 0, 1);
 
 export function toPublicEntry(stored: StoredEntry, now: Moment): HistoryEntry {
   const { startMs, lastedMs, writtenMs: _, namespaceUid: __, affected: ___, needs: ____, ...rest } = stored;
-  const { shared: _shared, offMsMax: _offMsMax, ...entry } = rest;
+  const { fullDetail: _fullDetail, shared: _shared, offMsMax: _offMsMax, ...entry } = rest;
   const startDateMs = findStartDateMs(stored, now);
   const durationMs = entry.isOpen ? Math.max(0, now.ms - startMs) : lastedMs;
   return {

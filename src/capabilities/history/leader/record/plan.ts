@@ -67,6 +67,7 @@ function describeDraft(draft: HistoryDraft) {
     severity: draft.severity ?? "info",
     title: toOneLine(hideLogins(draft.title), 300),
     detail: limit(draft.detail && hideLogins(draft.detail), 600),
+    fullDetail: limit(draft.fullDetail && hideLogins(draft.fullDetail), 600),
     namespace: draft.namespace,
     application: limit(draft.application),
     workload: draft.workload && { resource: draft.workload.resource, name: draft.workload.name },

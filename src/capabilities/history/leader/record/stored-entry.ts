@@ -16,6 +16,7 @@ const storedEntrySchema = historyEntrySchema.omit({ endsAt: true, durationSecond
   writtenMs: z.number(),
   /** Tells the namespace from a later one of the same name. Absent if it was already deleted. */
   namespaceUid: z.string().optional(),
+  fullDetail: z.string().optional(),
   shared: z.string().optional(),
   offMsMax: z.number().optional(),
   affected: z.array(z.string()).optional(),

@@ -8,7 +8,7 @@ import { podTargets } from "#api/services/pod-targets.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { retiredLabel } from "#previous-release/contract/retired-selector.ts";
-import { contentAnnotation } from "../annotations.ts";
+import { builtImageAnnotation, contentAnnotation } from "../annotations.ts";
 import { stampAnnotation } from "../values/stamped-copies.ts";
 
 interface Difference {
@@ -109,6 +109,7 @@ function describeDifference({ path, before, after }: Difference, hasSeveralConta
   if (path.at(-1) === restartedAtKey) return after === undefined ? "restart undone" : "restarted";
   if (path.at(-1) === retiredLabel) return "returns to the project";
   if (path.at(-1) === stoppedLabel) return after === undefined ? "started" : "stopped";
+  if (path.at(-1) === builtImageAnnotation) return `build ${verb}`;
   const [top, list, container, ...field] = path;
   if ((list !== "containers" && list !== "initContainers") || container === undefined)
     return `${path.slice(top === "spec" ? 1 : 0).join(".")} ${verb}`;

@@ -17,6 +17,7 @@ export const restartAnnotation = "bramble.io/restart-on-change";
 /** Set by `bramble values set` beside a new `bramble.io/restart-on-change`, until the leader has read it: selects the boards whose pods must restart. */
 export const outdatedBoardsAnnotation = "bramble.io/outdated-boards";
 export const hostnameLabel = "kubernetes.io/hostname";
+export const variablesSuffix = "-variables";
 
 export type ValuesKind = "ConfigMap" | "Secret";
 type Texts = Readonly<Record<string, string>>;
@@ -109,5 +110,5 @@ export function toBoard({ metadata: { name, labels } }: Pick<Values, "metadata">
 export function nameVariablesObject(workload: string, container: string, containerCount: number): string {
   const owner = containerCount === 1 ? workload : `${workload}-${container}`;
   const short = owner.length <= 53 ? owner : `${owner.slice(0, 42).replace(/[.-]+$/, "")}-${hashName(owner)}`;
-  return `${short}-variables`;
+  return short + variablesSuffix;
 }

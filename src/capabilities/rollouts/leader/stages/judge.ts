@@ -72,7 +72,8 @@ export class RolloutJudge {
       times,
       closedFor: ({ node }) => closedFor(node),
     });
-    return withUndoProgress(plan, members, times, view);
+    const { isReturn } = begun;
+    return withUndoProgress(isReturn ? { ...plan, status: { ...plan.status, isReturn } } : plan, members, times, view);
   }
 }
 
@@ -139,6 +140,7 @@ function beginVersion(change: VersionChange): RolloutStatus {
     earlier: isPromoted ? previous.good : previous?.earlier,
     abandoned: [...new Set(abandoned)].filter((other) => other !== good && other !== version),
     failures: previous?.failures?.filter((failure) => isUndone || failure.version === good),
+    ...(previous !== undefined && change.running.has(version) && { isReturn: true }),
     ...(isUndone && { undoing: previous.message ?? "it has failed" }),
   };
 }

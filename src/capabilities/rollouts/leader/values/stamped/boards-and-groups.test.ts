@@ -234,8 +234,11 @@ describe.each(["Project", "DaemonSet"] as const)("a %s", (kind) => {
     expect(await listUids()).toEqual(expect.arrayContaining([first, last]));
     expect((await fleet.small.client.get(daemonSetResource, till)).status.updatedNumberScheduled).toBe(4);
     expect((await bramble("values show daemonset/till")).out).not.toContain("waits");
-    const history = await bramble(`rollout history ${isProject ? "project/shop" : "daemonset/till"}`);
-    expect(history.out).toMatch(/^3 .* admin /m);
+    const { revisions } = JSON.parse((await bramble("rollout history daemonset/till -o json")).out);
+    expect(revisions.at(-1)).toMatchObject({
+      author: administrator.user,
+      changes: [expect.stringMatching(/values .*: LIMIT$/)],
+    });
   });
 
   it("keeps a group's value when code is undone, by the fleet or by a user", async () => {

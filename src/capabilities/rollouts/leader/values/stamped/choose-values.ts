@@ -29,9 +29,9 @@ import {
   describeChangedKeys,
   digestBase,
   type FindFamily,
-  findChangedVariant,
   hasSameBases,
   hasSameValues,
+  nameValuesAuthors,
 } from "./compare.ts";
 
 export interface ValuesCase {
@@ -64,7 +64,7 @@ export type ValuesChoice =
       readonly type: "change";
       readonly copies: readonly Copy[];
       readonly template: PodTemplateSpec;
-      readonly author?: string | undefined;
+      readonly author: string | undefined;
     };
 
 export function chooseValues(given: ValuesCase): ValuesChoice {
@@ -192,15 +192,12 @@ function takeValues(given: ValuesCase, record: ValuesRecord, findWanted: (use: U
   const { workload, view, status } = given;
   const { template } = workload.spec;
   const uses = listStampedUses(template, record);
-  const findValuesOf = createValuesFinder(given, record);
-  // If the values come with a user's new template, both are one revision, and the user stays its author.
-  const changed = isNewTemplate(given) ? workload : findChangedVariant(uses, findValuesOf(template), findWanted);
-  const author = changed?.metadata.annotations?.[changedByAnnotation];
+  const author = findAuthor(given, record, findWanted);
   // Values that were changed back lead to their earlier revision, whose pods then keep running.
   const earlier = view.revisions
     .toSorted((one, other) => Number(other.version === status.good) - Number(one.version === status.good))
     .map((revision) => revision.template())
-    .find((other) => hasSameValues(uses, findValuesOf(other), findWanted));
+    .find((other) => hasSameValues(uses, createValuesFinder(given, record)(other), findWanted));
   if (earlier !== undefined)
     return {
       type: "change",
@@ -211,6 +208,14 @@ function takeValues(given: ValuesCase, record: ValuesRecord, findWanted: (use: U
   const { stamp, copies } = buildCopies(workload, uses, findWanted, buildSalt(record));
   if (stamp === resolveStamp(template, record)) return { type: "stay", copies, record };
   return { type: "change", copies, template: withStamp(template, stamp), author };
+}
+
+function findAuthor(given: ValuesCase, record: ValuesRecord, findWanted: (use: Use) => Family): string | undefined {
+  const { metadata, spec } = given.workload;
+  // Values that come with a user's new template or undo are one revision with it, and the user stays its author.
+  if (given.view.version !== given.status.version) return metadata.annotations?.[changedByAnnotation];
+  const findStamped = createValuesFinder(given, record)(spec.template);
+  return nameValuesAuthors(listStampedUses(spec.template, record), findStamped, findWanted);
 }
 
 /** Returns the template with this stamp, or without any. */

@@ -1,6 +1,7 @@
 /** Compares the values that a template reads: only the keys that it names, and without the boards' own values. */
 
 import { hash } from "node:crypto";
+import { changedByAnnotation } from "#api/rules/deployment/names.ts";
 import { nameVariable } from "#api/rules/secret-scripts.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { Family } from "../../../contract/values/family.ts";
@@ -62,15 +63,6 @@ export function hasSameValues(uses: readonly Use[], one: FindFamily, other: Find
   return hasSameBases(uses, one, other) && digestGroups(uses, one) === digestGroups(uses, other);
 }
 
-/** Returns a variant for a group that has a new value. */
-export function findChangedVariant(uses: readonly Use[], before: FindFamily, after: FindFamily): Values | undefined {
-  return uses.flatMap((use) => {
-    const [old = [], next = []] = [before(use), after(use)].map((family) => family && listGroupVariants(family));
-    const known = new Set(listValueLines(use, old));
-    return next.filter((variant) => listValueLines(use, [variant]).some((line) => !known.has(line)));
-  })[0];
-}
-
 /** Whether a board would get the same values from both, with its `own` variants over them. */
 export function isSameOnBoard(
   use: Use,
@@ -87,6 +79,21 @@ export function isSameOnBoard(
     );
   });
   return first !== undefined && sameJson(first, second);
+}
+
+/** Names who has written the objects of `after` whose values differ. A deleted variant has left no name. */
+export function nameValuesAuthors(uses: readonly Use[], before: FindFamily, after: FindFamily): string {
+  const authors = uses.flatMap((use) => {
+    const [old = [], next = []] = [before(use), after(use)].map(
+      (family) => family?.base && [family.base, ...listGroupVariants(family)],
+    );
+    const digest = (layer: Values) => listValueLines(use, [layer]).toSorted().join();
+    const known = new Set(old.map(digest));
+    return next.flatMap((layer) =>
+      known.has(digest(layer)) ? [] : (layer.metadata.annotations?.[changedByAnnotation] ?? []),
+    );
+  });
+  return [...new Set(authors)].join(", ") || "<unknown>";
 }
 
 /** Returns a text such as `configmap/sensor: MODE, ROOM; secret/db: password`. It is empty if nothing differs. */
