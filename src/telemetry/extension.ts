@@ -20,6 +20,7 @@ import type { ClaimTelemetry, PodTelemetry } from "#protocol/telemetry/workload-
 import type { WorkloadAdditions } from "./applications.ts";
 import type { AttentionListener } from "./attention/attention-watch.ts";
 import type { TroubleSource } from "./attention/plan.ts";
+import type { ProblemAges } from "./attention/problem-ages.ts";
 import type { BoardStates } from "./availability/board-states.ts";
 import type { LeaderWatch } from "./availability/leader-watch.ts";
 import type { Outlets } from "./outlets.ts";
@@ -43,6 +44,7 @@ export interface ExtensionContext {
   readonly informers: SharedInformers;
   readonly boards: Pick<BoardStates, "copyAges" | "presenceOf" | "telemetryOf">;
   readonly leaders: Pick<LeaderWatch, "succession">;
+  readonly problemAges: Pick<ProblemAges, "recall">;
   readonly follow: Follow;
   /** Publishes topics again, after a change of something other than an object. */
   readonly republish: (topics: Iterable<TelemetryTopic>) => void;

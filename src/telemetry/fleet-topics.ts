@@ -66,11 +66,10 @@ export class FleetTopics {
   constructor(options: FleetTopicsOptions, memory: Memory, changes: Pick<ExtensionContext, "follow" | "republish">) {
     const { clock, informers, extensions } = options;
     this.#options = options;
-    const { boards, leaders } = memory;
-    this.#boards = boards;
+    this.#boards = memory.boards;
     this.#memory = memory;
     const ownBoard = nodeOfVoter(options.self);
-    this.additions = extensions.map((extend) => extend({ clock, ownBoard, informers, boards, leaders, ...changes }));
+    this.additions = extensions.map((extend) => extend({ clock, ownBoard, informers, ...memory, ...changes }));
     this.applications = new Applications(informers, this.additions);
     this.informers = {
       ...this.applications.informers,

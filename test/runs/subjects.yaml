@@ -28,6 +28,7 @@ devices:
 history:
   - test/{disk,lab}/*history.*
   - test/integration/forged-reports.*
+  - test/simulation/reports/**
 images:
   - test/{dashboard,integration,lab}/**/image*
 ingress:

@@ -6,14 +6,14 @@ import type { VoterLinks } from "./voter-links.ts";
 export class VoterPresence implements PresenceChannel {
   readonly #self: VoterId;
   readonly #transport: VoterTransport;
-  readonly #store: ReplicatedStore;
+  readonly #store: Pick<ReplicatedStore, "leadership" | "members">;
   readonly others: PresenceChannel["others"];
   readonly #handlers: ((from: string, payload: Uint8Array) => void)[] = [];
 
   constructor(
     self: VoterId,
     { transport, repeatsTo }: Pick<VoterLinks, "transport" | "repeatsTo">,
-    store: ReplicatedStore,
+    store: Pick<ReplicatedStore, "leadership" | "members">,
   ) {
     this.#self = self;
     this.#transport = transport;

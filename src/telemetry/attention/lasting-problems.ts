@@ -66,6 +66,10 @@ export function isSiteAway(key: string): boolean {
   return key.startsWith("site.") && key.endsWith(".away");
 }
 
+export function siteAwayId(site: string): string {
+  return `site.${site.replace("/", "_")}.away`;
+}
+
 /** Whether the problem is that a board, a voter or a site is offline. */
 export function isAbsence(key: string): boolean {
   return isSiteAway(key) || /^(node|voter)\..*\.offline$/.test(key);

@@ -9,11 +9,13 @@ import type { Attentions } from "./attention-watch.ts";
 export class ProblemAges {
   readonly #clock: Clock;
   readonly #isLeader: () => boolean;
-  #beganMs: ReadonlyMap<string, number> = new Map();
+  readonly #startedMs: number;
+  #beganMs = new Map<string, number>();
 
   constructor(clock: Clock, isLeader: () => boolean) {
     this.#clock = clock;
     this.#isLeader = isLeader;
+    this.#startedMs = clock.monotonicMs();
   }
 
   /** Returns when a known problem began, in milliseconds since 1970 by this voter's clock as it is now. */
@@ -29,6 +31,13 @@ export class ProblemAges {
     this.#beganMs = new Map(
       Array.from(attentions, ([id, { since }]) => [id, known.get(id) ?? Date.parse(since) - offsetMs]),
     );
+  }
+
+  /** Takes an age from the disk, for a leader that has started after the problem began. */
+  recall(id: string, ageMs: number): void {
+    const beganMs = this.#clock.monotonicMs() - ageMs;
+    const isKnown = (this.#beganMs.get(id) ?? Number.POSITIVE_INFINITY) < this.#startedMs;
+    if (!isKnown && beganMs < this.#startedMs) this.#beganMs.set(id, beganMs);
   }
 
   /** Returns the ages for the other voters; undefined unless this one leads. */

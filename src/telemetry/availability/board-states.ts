@@ -31,6 +31,8 @@ import { decodeBoardTelemetry, decodeVoterMessage, encodeVoterMessage } from "./
 const gatherMs = 50;
 /** A smaller change of the date is not taken for a step of the clock. */
 const stepMsMin = 2_000;
+/** A voter is taken to have run this long after its last message. */
+const outlivesMs = 1_000;
 
 export interface BoardStatesOptions {
   /** This voter's id. */
@@ -268,12 +270,13 @@ export class BoardStates {
 
   /** Returns until when the board is known to have been connected. `speaker` is a voter that is heard just now. */
   #findSeenMs(board: string, speaker = this.#options.self): number {
+    const nowMs = this.#options.clock.monotonicMs();
     let seenMs = this.#seenMs.get(board) ?? Number.NEGATIVE_INFINITY;
     for (const [voter, { boards, heardMs: reportedMs }] of this.#view.voters) {
       if (!boards.has(board)) continue;
-      const heardMs = voter === speaker ? this.#options.clock.monotonicMs() : (this.#heardMs.get(voter) ?? reportedMs);
+      const aliveMs = voter === speaker ? nowMs : (this.#heardMs.get(voter) ?? reportedMs) + outlivesMs;
       // A voter that is heard after it has missed a report may have restarted, without its boards.
-      seenMs = Math.max(seenMs, Math.min(heardMs, reportedMs + repeatEveryMs));
+      seenMs = Math.max(seenMs, Math.min(aliveMs, reportedMs + repeatEveryMs, nowMs));
     }
     return seenMs;
   }

@@ -18,6 +18,7 @@ import type { PlannedBoard } from "../contract/plan-boards.ts";
 import { confineSystem } from "./confined-system.ts";
 import type { DemoMachinery, DemoVoter } from "./demo-machinery.ts";
 import { simulatedHardwarePart } from "./simulated-hardware-part.ts";
+import { simulatedObserverPart } from "./simulated-observer-part.ts";
 import { simulatedPodsPart } from "./simulated-pods-part.ts";
 
 export interface DemoBoardOptions {
@@ -108,6 +109,7 @@ export class DemoBoard {
     const parts = [
       ...machinery.boardParts(system),
       simulatedHardwarePart(peculiarity),
+      simulatedObserverPart,
       simulatedPodsPart(this.#runtime, system, peculiarity),
     ];
     const lacksLeader = () =>

@@ -4,7 +4,7 @@ import { epochMs } from "#lib/dates.ts";
 import { messageOf } from "#lib/errors.ts";
 import { type Problems, trackProblems } from "#telemetry/attention/lasting-problems.ts";
 import { describeBoards } from "#telemetry/attention/problem-absence.ts";
-import type { LeaderContext, TelemetryExtension } from "#telemetry/extension.ts";
+import type { ExtensionContext, LeaderContext, TelemetryExtension } from "#telemetry/extension.ts";
 import type { FleetHistory } from "../record/fleet-history.ts";
 import { isOpenKey, parseStoredEntry } from "../record/stored-entry.ts";
 import { listEntryKeys } from "../record/stored-history.ts";
@@ -13,14 +13,24 @@ import { type Incident, type Incidents, type IncidentView, planIncidents } from 
 
 type Context = Pick<LeaderContext, "clock" | "log" | "fail"> & {
   readonly telemetry: Pick<LeaderContext["telemetry"], "watchAttention">;
+  readonly problemAges: ExtensionContext["problemAges"];
 };
 
 const retryMs = 5_000;
 
 export function problemsRecorder(history: FleetHistory): TelemetryExtension {
-  return ({ clock }) => {
+  return ({ clock, informers, problemAges }) => {
     const startedMs = clock.monotonicMs();
-    return { lead: (context, signal) => void recordProblems(history, context, startedMs, signal).catch(context.fail) };
+    return {
+      lead(context, signal) {
+        // Before the caches are synced, every problem would seem to have ended.
+        informers.whenSynced(signal).then(
+          () => recordProblems(history, { ...context, problemAges }, startedMs, signal).catch(context.fail),
+          // The term is over.
+          () => {},
+        );
+      },
+    };
   };
 }
 
@@ -63,10 +73,11 @@ async function recordProblems(
   signal.addEventListener("abort", stop, { once: true });
 }
 
-async function waitForOpenIncidents(history: FleetHistory, { clock, log }: Context, signal: AbortSignal) {
+async function waitForOpenIncidents(history: FleetHistory, context: Context, signal: AbortSignal) {
+  const { clock, log } = context;
   while (!signal.aborted) {
     try {
-      return await readOpenIncidents(history, signal);
+      return await readOpenIncidents(history, context, signal);
     } catch (error) {
       if (!signal.aborted) log.warn("cannot read the history, retrying", { reason: messageOf(error) });
       await delay(clock, retryMs, signal).catch(() => {});
@@ -75,14 +86,21 @@ async function waitForOpenIncidents(history: FleetHistory, { clock, log }: Conte
   return new Map<string, Incident>();
 }
 
-async function readOpenIncidents({ store }: FleetHistory, signal: AbortSignal): Promise<Incidents> {
+async function readOpenIncidents(
+  history: FleetHistory,
+  { problemAges }: Context,
+  signal: AbortSignal,
+): Promise<Incidents> {
+  const { store } = history;
   await store.readBarrier(signal);
+  const now = await history.now();
   const incidents = new Map<string, Incident>();
   for (const storeKey of (await listEntryKeys(store)).filter(isOpenKey)) {
     const entry = parseStoredEntry((await store.reader.get(storeKey))?.value ?? "");
     const key = entry && findProblemKey(entry.id);
     if (entry === undefined || key === undefined) continue;
     const { id, namespace, count, severity, boards = [] } = entry;
+    if (count === 1) problemAges.recall(key, now.ms - entry.startMs);
     incidents.set(key, {
       id,
       namespace,

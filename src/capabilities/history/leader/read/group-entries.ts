@@ -45,6 +45,7 @@ function haveOneCause(
   if (earlier.shared !== later.shared || earlier.boards?.[0] === later.boards?.[0]) return false;
   if (later.severity === "info") return true;
   // Accidents have one cause only if the boards were down together, from the same time to the same time.
+  if (earlier.mayHaveBegunEarlier !== later.mayHaveBegunEarlier) return false;
   const apartMs = later.startMs - earlier.startMs;
   if (apartMs > Math.min(spreadMsMax, later.offMsMax ?? spreadMsMax)) return false;
   return Math.abs((findLossMs(earlier) ?? earlier.startMs) - (findLossMs(later) ?? later.startMs)) <= spreadMsMax;

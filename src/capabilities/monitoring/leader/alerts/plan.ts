@@ -22,6 +22,8 @@ import { receiverProblemId } from "../outlet-troubles.ts";
 
 export interface AlertView extends ProblemView {
   readonly isCordoned: (node: string) => boolean;
+  /** Lists the boards of the site whose absence has this key. */
+  readonly listSiteBoards: (key: string) => readonly string[];
   /** By how much this leader's clock has been set forward since it has dated the alert with this id. */
   readonly findClockStepMs: (id: string) => number;
   readonly nowMs: number;
@@ -65,7 +67,8 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
   // The overflow alert ends together with the next other alert, or at once if it is the last.
   const overflowMs = left.length > 0 ? undefined : open.size > 1 ? joinsMs : endMs;
   const findEnd = ({ problem, node }: Alert): Sighting | undefined => {
-    if (problem !== overflow) return findProblemEnd(problem, node === undefined ? [] : [node], view);
+    if (problem !== overflow)
+      return findProblemEnd(problem, node === undefined ? view.listSiteBoards(problem) : [node], view);
     return overflowMs === undefined ? undefined : { ms: monotonicMs - overflowMs, mayBeEarlier: false };
   };
   const ends = new Map(lasting.map((alert) => [alert, findEnd(alert)]));

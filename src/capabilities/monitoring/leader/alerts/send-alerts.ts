@@ -1,5 +1,6 @@
 /** The leader's loop for one receiver: plans its alerts, records them, and delivers them. No receiver waits for another. */
 
+import { groupIntoSites } from "#api/board-sites.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { backoffMs } from "#lib/backoff.ts";
 import { epochMs } from "#lib/dates.ts";
@@ -7,7 +8,7 @@ import { messageOf } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { Attentions } from "#telemetry/attention/attention-watch.ts";
-import { type Problems, trackProblems } from "#telemetry/attention/lasting-problems.ts";
+import { isSiteAway, type Problems, siteAwayId, trackProblems } from "#telemetry/attention/lasting-problems.ts";
 import type { TroubleView } from "#telemetry/attention/plan.ts";
 import { describeBoards } from "#telemetry/attention/problem-absence.ts";
 import { receiversPage } from "#telemetry/attention/problem-page.ts";
@@ -126,6 +127,12 @@ class AlertSender {
     const plan = planAlerts(receiver, {
       ...this.#boards,
       problems: this.#problems ?? new Map(),
+      listSiteBoards: (key) => {
+        const site = isSiteAway(key)
+          ? groupIntoSites(this.#view?.nodes ?? []).find(({ name }) => siteAwayId(name) === key)
+          : undefined;
+        return site?.boards.map(({ metadata }) => metadata.name) ?? [];
+      },
       findClockStepMs: (id) => Math.round((offsetMs - (offsetsMs.get(id) ?? offsetMs)) / 1000) * 1000,
       beganMs: this.#beganMs,
       nowMs,

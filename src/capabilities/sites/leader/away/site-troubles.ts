@@ -1,6 +1,8 @@
 /** Replaces the problems that the absence of a site causes by one problem for the site. Pure. */
+
 import { formatTime, parseTime } from "#api/meta/time.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
+import { siteAwayId } from "#telemetry/attention/lasting-problems.ts";
 import { offlineTroubleId } from "#telemetry/attention/plan.ts";
 import type { Findings, Trouble } from "#telemetry/attention/trouble.ts";
 import type { Application } from "#telemetry/verdicts/application.ts";
@@ -92,5 +94,5 @@ function buildSiteTrouble({ site, sinceMs }: Absence): TroubleEntry {
     nodes,
     since: formatTime(sinceMs),
   };
-  return [`site.${site.name.replace("/", "_")}.away`, trouble];
+  return [siteAwayId(site.name), trouble];
 }

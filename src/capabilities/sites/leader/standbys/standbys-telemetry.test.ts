@@ -19,6 +19,7 @@ it("a workload that lacks a standby for five minutes needs attention, unless a b
     informers,
     boards,
     leaders: new LeaderWatch(clock),
+    problemAges: { recall() {} },
     follow: (resource) => informers.for(resource).cache,
     republish() {},
   });
