@@ -80,7 +80,7 @@ export class ReportFleet implements Disposable {
       store,
       newUid: () => newUid(random),
     };
-    this.#api = thriftyApi(createApiServer(options).asTransport(administrator));
+    this.#api = thriftyApi()(createApiServer(options).asTransport(administrator));
     this.stepClock(0);
     this.#adjust();
   }
