@@ -35,6 +35,9 @@ const withoutJsonSchemas: Plugin = {
   },
 };
 
+/** The description of a field, which only the manual's reference reads. */
+const fieldDescription = /\.meta\(\{\s*description:\s*"(?:[^"\\]|\\.)*",?\s*\}\)/g;
+
 /** Sizes are in bytes, compressed with Brotli. */
 export interface DashboardSizes {
   /** What a browser fetches before anything is shown. */
@@ -167,7 +170,8 @@ function addHashed(directory: string, stem: string, extension: string, bytes: Ui
 }
 
 /**
- * Imports zod as a namespace, so that esbuild leaves out its unused parts, such as its messages in 50 languages.
+ * Imports zod as a namespace, so that esbuild leaves out its unused parts, such as its messages in 50 languages, and
+ * drops the descriptions of fields.
  *
  * Also lets each of `laterEntries` import the whole first page, which is loaded by then. esbuild makes one file for each
  * combination of entries that share code, and would otherwise cut the first page into dozens of files.
@@ -177,7 +181,9 @@ function rewriteImports(laterEntries: ReadonlySet<string>): Plugin {
     name: "rewrite-imports",
     setup({ onLoad }) {
       onLoad({ filter: /\.tsx?$/ }, ({ path }) => {
-        const text = readFileSync(path, "utf8").replace('import { z } from "zod";', 'import * as z from "zod";');
+        const text = readFileSync(path, "utf8")
+          .replace('import { z } from "zod";', 'import * as z from "zod";')
+          .replace(fieldDescription, "");
         const added = laterEntries.has(path) ? `import ${JSON.stringify(appEntry)};` : "";
         return { contents: `${text}\n${added}`, loader: "default" };
       });
