@@ -1,6 +1,6 @@
 /** The state of the connection, and the ways to restore it. */
 import { formatAgo } from "../state/format-values.ts";
-import { connection, now, reconnectNow, summary } from "../store.ts";
+import { connection, hash, now, reconnectNow, summary } from "../store.ts";
 
 export function ConnectionState() {
   const { type } = connection.value;
@@ -17,7 +17,7 @@ export function ConnectionState() {
 export function ConnectionBanner() {
   const { value } = connection;
   if (value.type !== "lost") return null;
-  const others = otherVoters();
+  const others = listOtherVoters();
   const waitMs = value.retryAtMs - now.value;
   return (
     <div class="banner tone-bad" role="alert">
@@ -28,11 +28,11 @@ export function ConnectionBanner() {
         {others.length > 0 && (
           <>
             {" "}
-            You can also sign in on another voter:{" "}
-            {others.map(({ node, url }, index) => (
+            To go on, sign in on another voter:{" "}
+            {others.map(({ node, host }, index) => (
               <span key={node}>
                 {index > 0 && ", "}
-                <a href={url}>{node}</a>
+                {node} at <a href={`https://${host}/dashboard/${hash.value}`}>{host}</a>
               </span>
             ))}
             .
@@ -46,13 +46,11 @@ export function ConnectionBanner() {
   );
 }
 
-function otherVoters() {
-  const port = location.port === "" ? "" : `:${location.port}`;
-  const voters = summary.value?.voters ?? [];
-  return voters
-    .filter(({ address }) => address !== "" && address !== location.hostname)
-    .map(({ node, address }) => ({
-      node,
-      url: `https://${address.includes(":") ? `[${address}]` : address}${port}/dashboard/`,
-    }));
+/** The page may have been opened by its voter's address, or by a name such as `pi-1.local`. */
+function listOtherVoters() {
+  const port = location.port && `:${location.port}`;
+  return (summary.value?.voters ?? [])
+    .filter(({ node, address }) => address !== "" && node !== location.hostname.split(".")[0])
+    .map(({ node, address }) => ({ node, host: `${address.includes(":") ? `[${address}]` : address}${port}` }))
+    .filter(({ host }) => host !== location.host);
 }
