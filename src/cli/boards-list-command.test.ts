@@ -65,6 +65,10 @@ it.each([
   ["--search shop=1", "till-9"],
   ["--search KIOSK:2", "till-10"],
   ["--search weak", "till-9"],
+  ["--search site=leeds", "till-9"],
+  ["--search offline", "till-10"],
+  ["--search Hot", "till-9"],
+  ["--search pinned", "till-9"],
   ["--boards shop=10", "till-10"],
   ["--troubled -l shop=1", "till-9"],
 ])("%s finds %s", async (options, name) => {

@@ -58,6 +58,11 @@ export interface AddedPage extends MenuFacts {
   readonly name: string;
   /** `path` has the segments of the address after the page's name. */
   readonly View: ComponentType<{ readonly path: readonly string[] }>;
+  /**
+   * How many segments of `path` name the page's subject; by default, all. The page starts afresh for each subject, and
+   * keeps its state when a later segment changes.
+   */
+  readonly subjectLength?: number;
   /** Problems of objects of this kind link to this page. */
   readonly kind?: string;
   /** Whether each of these objects has its own page, at `#/<name>/<namespace>/<object>`; `-` stands for no namespace. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { hrefOf, parseRoute, parseTokenHash, type Route } from "./routes.ts";
+import { hrefOf, nameSubject, parseRoute, parseTokenHash, type Route } from "./routes.ts";
 
 describe("an address", () => {
   it.each<[Route, string]>([
@@ -37,4 +37,21 @@ describe("an address", () => {
     for (const hash of ["#/fleet", "#token=", "#token=a/b", "#/pods/token=a/b"])
       expect(parseTokenHash(hash)).toBeUndefined();
   });
+});
+
+it.each([
+  ["#/board-jobs/default/hello", "#/board-jobs/default/bad", false],
+  ["#/board-jobs/default/hello/pi-1", "#/board-jobs/default/hello/pi-2", false],
+  ["#/boards/pi-1", "#/boards/pi-2", false],
+  ["#/pods/default/a/log", "#/pods/shop/a/log", false],
+  ["#/secrets/default/a", "#/configmaps/default/a", false],
+  ["#/storage/default/a/files", "#/storage/default/b/files", false],
+  ["#/storage/default/a", "#/storage/default/a/files/logs", true],
+  ["#/pods/default/a/log", "#/pods/default/a/events", true],
+  ["#/secrets/default/a", "#/secrets/default/a/pi-1", true],
+  ["#/boards", "#/boards?q=pi", true],
+])("%s and %s share a page and its answers: %s", (one, other, isShared) => {
+  const pages = [{ name: "board-jobs" }, { name: "storage", subjectLength: 2 }];
+  const subjectOf = (hash: string) => nameSubject(parseRoute(hash, pages), pages);
+  expect(subjectOf(one) === subjectOf(other)).toBe(isShared);
 });

@@ -55,6 +55,14 @@ export function hrefOf(route: Route): string {
   return `#/${routeSegments(route).map(encodeURIComponent).join("/")}${query && `?${query}`}`;
 }
 
+/** Names the subject of a route's page. Another tab or filter leaves the subject as it is. */
+export function nameSubject(route: Route, added: readonly { name: string; subjectLength?: number }[]): string {
+  const segments = routeSegments(route);
+  const page = route.view === "added" ? added.find(({ name }) => name === route.name) : undefined;
+  const length = route.view === "pod" || route.view === "config" ? 2 : (page?.subjectLength ?? segments.length);
+  return JSON.stringify(segments.slice(0, 1 + length));
+}
+
 function formatBoardsQuery({ text = "", marks = [], showsLoad }: BoardsQuery): string {
   return [
     ...(text === "" ? [] : [`q=${encodeURIComponent(text.toWellFormed())}`]),

@@ -2,6 +2,7 @@
 
 import { computed, signal } from "@preact/signals";
 import { hasStatus, httpStatus } from "#api/send-request.ts";
+import { sortByName } from "#lib/by-name.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
 import { discardDrafts, keepDraftsOnlyOf } from "./link/kept-drafts.ts";
 import { forgetToken, saveToken, takeLinkCode, takeLinkToken } from "./link/kept-token.ts";
@@ -14,7 +15,6 @@ import { parseCodeHash } from "./routes.ts";
 import { groupApplications } from "./state/applications.ts";
 import { applyMessages } from "./state/apply-messages.ts";
 import { hasCurrentData, type Moment } from "./state/board-status.ts";
-import { sortByName } from "./state/by-name.ts";
 import { emptyFleet, type FleetState, type WorkloadState } from "./state/fleet-state.ts";
 import { keepRetained } from "./state/keep-retained.ts";
 import { listOpenProblems } from "./state/open-problems.ts";

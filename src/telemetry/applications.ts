@@ -29,7 +29,7 @@ import type { SharedInformers } from "#client/shared-informers.ts";
 import { countVersions } from "#protocol/telemetry/running-versions.ts";
 import { combineVerdicts } from "#protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry, RunningVersion, WorkloadTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
-import { applicationAddresses } from "./topics/addresses.ts";
+import { type AddressContext, applicationAddresses, listTakenPorts } from "./topics/addresses.ts";
 import { autoscalerTelemetry } from "./topics/autoscaler.ts";
 import {
   type DaemonSetView,
@@ -215,7 +215,9 @@ export class Applications {
     const { resource, namespace, name, rollout, verdict, running } = application;
     const [autoscaler] = this.#autoscalersOf.get(`${resource} ${namespace}/${name}`);
     const groups = application.services ?? [application];
-    const addresses = [...new Set(groups.flatMap((group) => this.#listAddresses(namespace, group, view)))];
+    const contexts = groups.map((group) => this.#readAddressContext(namespace, group, view));
+    const addresses = [...new Set(contexts.flatMap(applicationAddresses))];
+    const takenPorts = [...new Set(contexts.flatMap(listTakenPorts))];
     // A DaemonSet's `desired` leaves out a board that is not Ready, although its pod may still be.
     const ready = rollout.boards === undefined ? running : Math.min(running, rollout.ready);
     return {
@@ -226,20 +228,21 @@ export class Applications {
         versions: resource === "projects" ? application.versions : this.#countVersions(application, view),
       }),
       ...(addresses.length > 0 && { addresses }),
+      ...(takenPorts.length > 0 && { takenPorts }),
       ...(autoscaler !== undefined && { autoscaler: autoscalerTelemetry(autoscaler) }),
     };
   }
 
-  #listAddresses(namespace: string, { podLabels, pods }: PodGroup, view: FleetView): string[] {
+  #readAddressContext(namespace: string, { podLabels, pods }: PodGroup, view: FleetView): AddressContext {
     const isOffline = isOfflineIn(view);
     const services = this.#servicesIn.get(namespace).filter((service) => serviceSelectsLabels(service, podLabels));
     const isPublished = services.length > 0 || pods.some(hasHostPort);
-    return applicationAddresses({
+    return {
       services,
       ingresses: services.length === 0 ? [] : this.#ingressesIn.get(namespace),
       pods: pods.filter((pod) => isKnownToRun(pod, isOffline)),
       boards: isPublished ? view.nodes.filter(({ metadata }) => !isOffline(metadata.name)) : [],
-    });
+    };
   }
 
   /** Lists the containers of a workload for which the leader looks for newer images. */

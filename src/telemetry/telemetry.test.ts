@@ -217,6 +217,7 @@ it("withdraws the address of a host port when the board leaves it to another pro
   const annotations = takenPortsReport.entry([{ port: 8200, protocol: "TCP", holder: "the program nginx" }]);
   await client.mergePatch(nodeResource, { name: "b1" }, { metadata: { annotations } });
   await soon("deployments/wiki").not.toHaveProperty("addresses");
+  await soon("deployments/wiki").toMatchObject({ takenPorts: ["8200/TCP"] });
 });
 
 it("counts no ready pod on a board that a DaemonSet leaves out", async () => {

@@ -423,7 +423,7 @@ it("promotes the copies of an offline board after naming the loss, and a damaged
   await page.getByText("the copy of pictures on pi-3 is damaged (1 file differs)").waitFor();
   expect(await button("Promote").getAttribute("aria-disabled")).toBe("true");
   await page.getByLabel("Promote it anyway").check();
-  await page.getByText(/Lost with pi-2: the changes of the 3m\w* before it went offline/).waitFor();
+  await page.getByText(/Lost with pi-2: the changes of the \d minutes before it went offline/).waitFor();
   await page.getByText("The pod till-1 may not run on pi-3. To allow another board").waitFor();
   expect(await readRequests()).toEqual([undefined, undefined]);
   expect(await isDisabledByReconnect()).toBe(false);

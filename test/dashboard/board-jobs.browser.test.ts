@@ -54,6 +54,10 @@ it("makes a job without YAML, shows results as text, and suspends and deletes a 
   await page.getByRole("region", { name: "Run 6" }).getByText("<img src=x>").waitFor();
   await open("board-job");
   await page.getByRole("row", { name: "pi-4" }).getByText("offline; the runs are unknown").waitFor();
+  await page.evaluate("location.hash = '#/board-jobs/default/feed'");
+  await page.getByRole("heading", { name: "feed", level: 1 }).waitFor();
+  expect(await page.getByRole("row", { name: "pi-4" }).count(), "the results of water").toBe(0);
+  await open("board-job");
   await click("Suspend");
   await page.getByRole("button", { name: "Resume" }).waitFor();
   expect((await read("water")).body.spec.suspend).toBe(true);

@@ -39,6 +39,8 @@ const confirm = (name: string) => dialog().getByRole("button", { name, exact: tr
 async function begin(action: string, ...boards: string[]): Promise<void> {
   await page.goto(`${fixture.url}#/fleet`);
   await page.getByRole("link", { name: "All 33" }).click();
+  await page.getByLabel("Tick all").check();
+  await page.getByRole("button", { name: "Clear" }).click();
   for (const board of boards) await page.getByLabel(`Tick ${board}`, { exact: true }).check();
   await page.getByRole("button", { name: action, exact: true }).click();
   await dialog().getByText(boards.join(", "), { exact: true }).waitFor();
@@ -70,6 +72,19 @@ it("labels the ticked boards, and says where that has failed", async () => {
   await confirm("Set label");
   expect(await dialog().getByRole("alert").textContent()).toMatch(/done on 2 boards.*pi-6: .*not found/);
   expect((await read("/api/v1/nodes/pi-5")).metadata.labels).toEqual({ ring: "early" });
+});
+
+it("keeps the ticks over a visit to a board, and removes no label that the boards lack", async () => {
+  await begin("Label", "pi-4", "pi-5");
+  await dialog().getByLabel("Name", { exact: true }).fill("colour");
+  await dialog().getByLabel("Remove this label").check();
+  await dialog().getByText("None of these boards has the label colour.").waitFor();
+  expect(await dialog().getByRole("button", { name: "Remove label" }).isEnabled()).toBe(false);
+  await confirm("Cancel");
+  await page.getByRole("link", { name: "pi-4", exact: true }).click();
+  await page.getByRole("heading", { name: "pi-4", level: 1 }).waitFor();
+  await page.goBack();
+  await page.getByText("2 ticked").waitFor();
 });
 
 it("pins ticked boards to a revision, and unpins one on its own page", async () => {

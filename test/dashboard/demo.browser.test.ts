@@ -94,6 +94,20 @@ it("restores a deleted application from the trash, and offers to go on without a
   await bramble(`apply -f ${file}`);
   await rm(file);
   await poll("get pods -n shop").toContain("Running");
+  await open("#/applications/shop/compose/shop");
+  await button("Delete").click();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
+  await button("Undo").waitFor();
+  await open("#/storage");
+  await page.getByRole("button", { name: "Restore shop" }).waitFor();
+  await page.getByText("The trash is empty").waitFor({ state: "attached" });
+  expect(await page.getByText("The trash is empty").isVisible()).toBe(false);
+  await page.getByRole("button", { name: "Restore shop" }).click();
+  await page.getByText("shop is restored.").waitFor();
+  expect(await button("Undo").count()).toBe(0);
+  await page.reload();
+  await poll("get pods -n shop").toContain("Running");
+
   await bramble("delete app shop --yes --data trash");
   await open("#/storage");
   await page.getByRole("button", { name: "Restore shop" }).waitFor();
@@ -150,6 +164,10 @@ it("shows a fleet of kiosks in the middle of a rollout, also to a user who may o
   const problems = page.getByRole("list", { name: "Needs attention" });
   for (const title of [/kiosk waits for approval/, /sensor was undone/, /^pi-7 /, /pi-8/])
     await problems.getByText(title).waitFor();
+  await open("#/boards/pi-2");
+  await button("Drain").waitFor();
+  await page.waitForLoadState("networkidle");
+  expect(await button("Remove").count()).toBe(0);
   await poll("get app kiosk").toMatch(
     / 9\/10 +Running: on 9 of 10 boards; pi-9 is offline.*winter prices" on 5; revision 2 changed catalogue, screen/,
   );
@@ -169,7 +187,8 @@ it("has one card, one pin and one history for an application, and keeps a rollba
   await page.goto(demo.link);
   await page.getByRole("link", { name: "sensor", exact: true }).first().click();
   await card.getByText(/^Undone: revision 2 failed on pi-/).waitFor();
-  await card.getByText("it ran this version when last seen").waitFor();
+  await card.getByText("last seen with this version").waitFor();
+  await card.getByRole("list", { name: "Boards: on the earlier version" }).waitFor();
   expect(await isFirst()).toBe(true);
   await card.getByRole("button", { name: "Dismiss" }).click();
   await expect.poll(isFirst, { timeout: 90_000 }).toBe(false);

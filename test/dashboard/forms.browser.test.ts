@@ -146,6 +146,18 @@ describe("a form", () => {
     await expect.poll(() => readImage("patient")).toBe("mine:2");
   });
 
+  it("shows that it waits after an early Enter, and is sent when its preview has arrived", async () => {
+    await typeNewImage("hasty");
+    const preview = Promise.withResolvers<void>();
+    await page.route(/dryRun/, (route) => preview.promise.then(() => route.continue()));
+    await field("New image").fill("mine:3");
+    await page.keyboard.press("Enter");
+    await page.locator("form [type=submit][aria-busy=true]").waitFor();
+    preview.resolve();
+    await page.getByText("hasty gets the image mine:3.").waitFor();
+    expect(await readImage("hasty")).toBe("mine:3");
+  });
+
   it("can be sent while it renews the preview of the same input", async () => {
     await typeNewImage("renewed");
     const renewal = Promise.withResolvers<unknown>();

@@ -139,6 +139,18 @@ export function applicationLifeTests(stage: Stage): void {
       await expect.poll(() => log.textContent(), { timeout: 20_000 }).toBe("store is starting\nstore is ready\n");
     });
 
+    it("names a service's taken port, and the whole project when that service's Edit opens its file", async () => {
+      const { page, fixture } = stage();
+      await sayHandbookService(fixture, "store", { takenPorts: ["8200/TCP"] });
+      await page.getByText("Another program has port 8200/TCP.").waitFor();
+      await sayHandbookService(fixture, "store");
+      await page.getByRole("table", { name: "Services of handbook" }).getByRole("link", { name: "store" }).click();
+      await page.getByRole("heading", { name: "store", level: 1 }).waitFor();
+      await page.getByRole("link", { name: "Edit", exact: true }).click();
+      await page.getByRole("heading", { name: "Edit handbook", exact: true }).waitFor();
+      await go(handbookHash);
+    });
+
     it("shows the claim of an image's VOLUME among its data, but not the empty claim for its board", async () => {
       const { page, fixture } = stage();
       const { labels } = (await read(`${apps}/deployments/search`)).metadata;

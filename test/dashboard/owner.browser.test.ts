@@ -52,6 +52,18 @@ describe("the menu", () => {
     expect(await readMenu()).not.toContain("Data");
   });
 
+  it("keeps its words apart on a phone with large text", async () => {
+    const size = page.viewportSize() ?? expect.unreachable();
+    await page.setViewportSize({ width: 390, height: 800 });
+    await page.evaluate("document.documentElement.style.fontSize = '150%'");
+    const words = await page.locator(".nav-link > span:not(.count)").all();
+    const boxes = await Promise.all(words.map(async (word) => (await word.boundingBox()) ?? expect.unreachable()));
+    await page.evaluate("document.documentElement.style.fontSize = ''");
+    await page.setViewportSize(size);
+    for (const [index, { x, width }] of boxes.entries())
+      expect((boxes[index + 1]?.x ?? 390) - (x + width)).toBeGreaterThanOrEqual(3);
+  });
+
   it("leaves every address of earlier releases at its page", async () => {
     const headings = {
       "#/fleet": "Fleet",

@@ -60,6 +60,9 @@ it("shows boards' words as text, flags twins, and approves one with a name, a si
   expect(await twin.ask()).toEqual({ pending: "denied" });
 
   await cardOf(board.id).getByRole("button", { name: "Approve…" }).click();
+  await page.getByLabel("Name", { exact: true }).fill("Shop Pi");
+  await page.keyboard.press("Enter");
+  await page.getByText("Enter a name of up to 63 lower-case letters").waitFor();
   await page.getByLabel("Name", { exact: true }).fill("till");
   await page.getByLabel("Site").fill("north shop");
   await page.getByRole("button", { name: "Add label" }).click();

@@ -96,7 +96,7 @@ it("stops, starts and restarts a project, and deletes it with its namespace", as
   expect(unasked.out).toMatch(
     /goes +deployment\/web\n.*goes +namespace\/shop, unless data stays\n.*data +persistentvolumeclaim\/db\n/s,
   );
-  expect(unasked.err).toMatch(/Its Secrets go even if its data stays.*add --yes/s);
+  expect(unasked.err).toMatch(/Its Secrets go to the trash even if its data stays.*add --yes/s);
   expect(unasked.err).not.toContain("deprecated");
   expect(await run("delete app shop", { ask: async (question) => !question.includes("trash") })).toContain(
     "Its data stays in the claims db.",

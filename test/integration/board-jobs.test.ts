@@ -220,6 +220,17 @@ it("keeps the result of a board that has lost its record", async () => {
   await expectStatus("Failed; Failed b2; Succeeded b1");
 });
 
+it("has failed once only offline boards lack a result", async () => {
+  const { team, read, expectStatus, report, unplug } = await startFleet();
+  await team.create("BoardJob", "water", job());
+  await report(["b1"], ["Failed"]);
+  await unplug("b3");
+  await expectStatus("Running; Failed b1; Unaware b2,b3");
+  await report(["b2"], ["Failed"]);
+  await expectStatus("Failed; Failed b1,b2; Unaware b3");
+  expect((await read()).status.message).toBe("offline, and still without a result: b3");
+});
+
 it("refuses a pod that Pod Security forbids, also when the level is raised later", async () => {
   const { fleet, shop, team, read, inSlice, expectStatus } = await startFleet(["b1"]);
   const refused = await team.tryCreate("BoardJob", "water", job({}, { securityContext: { privileged: true } }));

@@ -68,8 +68,16 @@ export function serviceUrls({ spec, status }: ReachedService, board: string | un
   });
 }
 
+/** Lists the ports of a LoadBalancer that other programs have on all its boards. */
+export function listUnservedPorts({ spec, status }: ReachedService): { port: number; protocol: string }[] {
+  const { ingress = [] } = status.loadBalancer;
+  return (spec.ports ?? [])
+    .filter((port) => ingress.length > 0 && !ingress.some((entry) => servesPort(entry, port)))
+    .map(({ port, protocol = "TCP" }) => ({ port, protocol }));
+}
+
 /** False where another program has the port. */
-export function servesPort({ ports = [] }: BalancerEntry, { port, protocol = "TCP" }: NamedPort): boolean {
+function servesPort({ ports = [] }: BalancerEntry, { port, protocol = "TCP" }: NamedPort): boolean {
   return !ports.some((each) => each.port === port && each.protocol === protocol && each.error !== undefined);
 }
 

@@ -1,8 +1,10 @@
 /** `bramble doctor --fleet`: checks the fleet with test pods, evaluates the results, and removes the pods. */
+
 import { nodeResource } from "#api/kinds/node.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { shortList } from "#doctor/fleet/failure.ts";
 import { type FleetReport, judgeFleet } from "#doctor/fleet/judge-fleet.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { runPrefix } from "./doctor-objects.ts";
@@ -20,7 +22,7 @@ export async function examineFleet(fleet: FleetConnection, timeoutMs: number, io
   const context = { client: new ApiClient(fleet.api), io };
   const { items } = await context.client.list(nodeResource);
   if (items.length === 0) throw new UsageError("the fleet has no boards yet: start bramble on one, and try again");
-  const nodes = items.toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name, "en", { numeric: true }));
+  const nodes = items.toSorted((a, b) => compareNames(a.metadata.name, b.metadata.name));
   const earlier = await listRuns(context);
   const name = `${runPrefix}${io.random.below(2 ** 32).toString(16)}`;
   return io.interruptible(async (signal) => {

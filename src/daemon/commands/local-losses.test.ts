@@ -62,7 +62,7 @@ const everything = [
 
 it("counts what the fleet confirms, and lists what it does not know", async () => {
   expect(await list(overview)).toEqual([
-    "Claim shop/data-1: the changes of the last 5h",
+    "Claim shop/data-1: the changes of the last 5 hours",
     "Retained volume of shop/data-2: everything",
     "Trashed data of shop/data-3: everything",
   ]);

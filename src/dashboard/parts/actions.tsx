@@ -1,5 +1,5 @@
 /** Buttons for actions: they check the user's rights, ask for confirmation, and show the result. */
-import { signal } from "@preact/signals";
+import { signal, useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ApiError } from "#api/api-error.ts";
@@ -27,6 +27,7 @@ interface Notice {
   readonly tone: "good" | "busy" | "warning" | "bad";
   readonly text: string;
   readonly undo?: Undo | undefined;
+  readonly subject?: string | undefined;
 }
 
 type Undo = () => Promise<void>;
@@ -40,15 +41,17 @@ let noticeNumber = 0;
 // A question belongs to the page that has asked it.
 window.addEventListener("hashchange", () => (question.value = undefined));
 
-export function showNotice(tone: Notice["tone"], text: string, undo?: Undo): void {
-  const notice = addNotice(tone, text, undo);
+/** A notice replaces an earlier one with the same `subject`, whose Undo would no longer work. */
+export function showNotice(tone: Notice["tone"], text: string, undo?: Undo, subject?: string): void {
+  const notice = addNotice({ tone, text, undo, subject });
   window.setTimeout(() => dismissNotice(notice), undo === undefined ? noticeMs : undoMs);
 }
 
-function addNotice(tone: Notice["tone"], text: string, undo?: Undo): Notice {
+function addNotice(given: Omit<Notice, "number">): Notice {
   noticeNumber += 1;
-  const notice = { number: noticeNumber, tone, text, undo };
-  notices.value = [...notices.value.slice(-2), notice];
+  const notice = { ...given, number: noticeNumber };
+  const others = notices.value.filter(({ subject }) => subject === undefined || subject !== given.subject);
+  notices.value = [...others.slice(-2), notice];
   return notice;
 }
 
@@ -74,6 +77,8 @@ export interface Task {
   readonly begun?: string;
   /** Shown when the action has succeeded. */
   readonly done: string;
+  /** Names what the action changes. Its success withdraws the Undo of an earlier action with the same subject. */
+  readonly subject?: string;
   /** A question to confirm first, for actions that affect running pods. */
   readonly confirm?: Confirm;
 }
@@ -101,15 +106,15 @@ export type ActionButtonProps = ButtonProps & Task;
 /** A button for an action. It is disabled, with an explanation, if the user lacks the permission. */
 export function ActionButton(props: ActionButtonProps | PlannedProps) {
   const { label, spokenLabel, action, changedField, isDestructive = false, isInRow = false } = props;
-  const isAsking = useRef(false);
+  const isPlanning = useSignal(false);
   const isAllowed = useIsAllowed(action);
   const [isBusy, setBusy] = useState(false);
-  const go = async ({ run, begun, done }: Task) => {
+  const go = async ({ run, begun, done, subject }: Task) => {
     setBusy(true);
-    const progress = begun === undefined ? undefined : addNotice("busy", begun);
+    const progress = begun === undefined ? undefined : addNotice({ tone: "busy", text: begun });
     try {
       const outcome = await run();
-      showNotice("good", done, typeof outcome === "function" ? async () => outcome() : undefined);
+      showNotice("good", done, typeof outcome === "function" ? async () => outcome() : undefined, subject);
     } catch (error) {
       showNotice("bad", errorMessage(error));
     } finally {
@@ -129,17 +134,18 @@ export function ActionButton(props: ActionButtonProps | PlannedProps) {
   };
   const click = () => {
     const api = session.value?.api;
-    if (api === undefined || isAsking.current) return;
-    isAsking.current = true;
+    if (api === undefined || isPlanning.value) return;
+    isPlanning.value = true;
     void ask(api)
       .catch((error: unknown) => showNotice("bad", errorMessage(error)))
-      .finally(() => (isAsking.current = false));
+      .finally(() => (isPlanning.value = false));
   };
   return (
     <button
       type="button"
       class={`button${isDestructive ? " danger" : ""}${props.isPrimary ? " primary" : ""}${isInRow ? " small" : ""}`}
       disabled={isAllowed !== true || isBusy}
+      aria-busy={isPlanning.value || isBusy}
       title={isAllowed === false ? notAllowed : undefined}
       aria-label={isInRow ? `${label} ${action.name}` : spokenLabel}
       onClick={click}

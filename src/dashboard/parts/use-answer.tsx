@@ -12,7 +12,10 @@ export interface Answer<T> {
   readonly trouble?: string;
 }
 
-/** Fetches data from the API, again whenever `key` changes, and every `everyMs` while the page is visible. */
+/**
+ * Fetches data from the API, again whenever `key` changes, and every `everyMs` while the page is visible. The earlier
+ * answer stays meanwhile. `key` need not name the page's subject, because the shell makes a new page for each.
+ */
 export function useAnswer<T>(ask: (api: KubeApi) => Promise<T>, key: string, everyMs?: number): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({});
   useEffect(() => {

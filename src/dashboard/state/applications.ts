@@ -1,8 +1,8 @@
 /** The applications that the workloads' topics form. Pure. */
 import { type ApplicationRef, applicationKey, groupWorkloads } from "#api/rules/applications/application-ref.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { combineVerdicts, compareVerdicts, type Verdict } from "#protocol/telemetry/verdict.ts";
 import type { Route } from "../routes.ts";
-import { compareNames } from "./by-name.ts";
 import type { WorkloadState } from "./fleet-state.ts";
 
 export interface ApplicationState extends ApplicationRef {

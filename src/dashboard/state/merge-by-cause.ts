@@ -1,3 +1,5 @@
+import { compareNames } from "#lib/by-name.ts";
+
 /** Presents a fault that several boards report in the same words as one entry. Pure. */
 
 const boardsNamedMax = 3;
@@ -16,7 +18,7 @@ export function mergeByCause<Item extends { readonly title: string }>(
   };
   return Array.from(Map.groupBy(items, (item) => messageOf(item) ?? item).values()).flatMap((group) => {
     const [first] = group;
-    const boards = Array.from(new Set(group.map(boardOf))).sort();
+    const boards = Array.from(new Set(group.map((item) => boardOf(item) ?? ""))).sort(compareNames);
     if (first === undefined || boards.length === 1) return group;
     const named = boards.length > boardsNamedMax ? `${boards.length} boards` : boards.join(", ");
     return { ...first, title: `${named}: ${messageOf(first)}` };

@@ -1,4 +1,4 @@
-import { compareNames } from "./by-name.ts";
+import { compareNames } from "#lib/by-name.ts";
 import type { AttentionState } from "./fleet-state.ts";
 import { mergeByCause } from "./merge-by-cause.ts";
 

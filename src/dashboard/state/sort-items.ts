@@ -1,5 +1,5 @@
 /** Sorts the items of a table by one of its columns. */
-import { compareNames } from "./by-name.ts";
+import { compareNames } from "#lib/by-name.ts";
 
 export type SortValue = string | number | undefined;
 

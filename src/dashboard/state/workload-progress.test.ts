@@ -31,7 +31,7 @@ describe("figures are spoken", () => {
 });
 
 describe("a rollout", () => {
-  it.each<[string, Partial<WorkloadState>, number]>([
+  it.each<[string, Partial<WorkloadState>, number | undefined]>([
     ["complete", {}, 1],
     ["1 of 3 updated", { complete: false, updated: 1, available: 3 }, 1 / 3],
     ["2 of 3 available", { complete: false, updated: 3, available: 2 }, 2 / 3],
@@ -51,10 +51,10 @@ describe("a rollout", () => {
       },
       1 / 2,
     ],
-    ["undone", { outcome: { result: "Undone", id: "a.3", seen: false } }, 0],
+    ["undone", { outcome: { result: "Undone", id: "a.3", seen: false } }, undefined],
     ["0 of 0 available", { complete: false, desired: 0, updated: 0 }, 0],
   ])("has come so far: %s", (words, rest, share) => {
-    expect(workloadProgress(workload(rest))).toMatchObject({ words, share });
+    expect(workloadProgress(workload(rest))).toEqual({ words, share, tone: expect.any(String) });
   });
 
   it("has the colour of the verdict, however far it is", () => {

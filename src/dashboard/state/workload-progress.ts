@@ -4,8 +4,8 @@ import type { PodState, WorkloadState } from "./fleet-state.ts";
 import type { Tone } from "./tone.ts";
 
 export interface Progress {
-  /** The completed fraction, from 0 to 1. */
-  readonly share: number;
+  /** The completed fraction, from 0 to 1. An undone rollout has none. */
+  readonly share?: number;
   readonly words: string;
   readonly tone: Tone;
 }
@@ -27,8 +27,8 @@ export function verdictTone({ state }: Verdict): Tone {
 export function workloadProgress(workload: WorkloadState): Progress {
   const tone = verdictTone(workload.verdict);
   const { result, seen } = workload.outcome ?? {};
-  if (result === "Undone" && !seen) return { share: 0, words: "undone", tone: "bad" };
-  if (result === "Undoing") return { share: 0, words: "being undone", tone: "bad" };
+  if (result === "Undone" && !seen) return { words: "undone", tone: "bad" };
+  if (result === "Undoing") return { words: "being undone", tone: "bad" };
   return { ...(workload.resource === "jobs" ? jobProgress(workload) : rolloutProgress(workload)), tone };
 }
 

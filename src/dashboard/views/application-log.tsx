@@ -1,9 +1,9 @@
 /** The one place for an application's logs: of all boards, of one board or container, or those that boards have kept. */
 import { signal, useSignal } from "@preact/signals";
+import { sortByName } from "#lib/by-name.ts";
 import { useIsAllowed } from "../parts/actions.tsx";
 import { Nothing } from "../parts/page.tsx";
 import { hrefOf } from "../routes.ts";
-import { sortByName } from "../state/by-name.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { type LogChoice, listLogChoices } from "../state/log-choices.ts";
 import { workloads as allWorkloads, awayBoards, podsByName } from "../store.ts";

@@ -67,7 +67,7 @@ export function ApplicationPage({ application, whole, children }: ApplicationPag
       {first !== undefined && <OriginNotice place={first} />}
       <ApplicationLog key={workloads[0]?.key} name={name} workloads={workloads} />
       <Sections at="applicationCharts" props={{ application }} />
-      <ApplicationPast key={application.key} application={application} project={findProject(application, whole)} />
+      <ApplicationPast application={application} project={findProject(application, whole)} />
       <div class="tiles">{children}</div>
     </Page>
   );

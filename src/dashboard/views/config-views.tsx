@@ -33,7 +33,6 @@ export function ConfigsView({ resource }: { readonly resource: ConfigKind }) {
   return (
     <Page title={kindWords[resource]}>
       <ListedTable
-        key={resource}
         kinds={kindWords[resource]}
         resource={resource}
         consequence={consequence}
@@ -57,7 +56,7 @@ export function ConfigView({ resource, namespace, name, board }: ConfigPlace & {
     <Page title={name} back={{ to: list, label: kindWords[resource] }} aside={actions}>
       <p class="quiet">In the namespace {namespace}</p>
       <OriginNotice place={place} />
-      <Sections key={hrefOf({ view: "config", ...place })} at="config" props={{ place, board }} />
+      <Sections at="config" props={{ place, board }} />
     </Page>
   );
 }

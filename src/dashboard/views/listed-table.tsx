@@ -1,6 +1,7 @@
 /** A filtered, sortable table of objects that the page reads from the API. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChild } from "preact";
+import { sortByName } from "#lib/by-name.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import type { ListedObject } from "../link/list-objects.ts";
 import { Age } from "../parts/figures.tsx";
@@ -8,7 +9,6 @@ import { ObjectActions } from "../parts/object-actions.tsx";
 import { applySortOrder, type Column, OrderedHeads } from "../parts/ordered-table.tsx";
 import { Filter, Nothing } from "../parts/page.tsx";
 import { Answered, useAnswer } from "../parts/use-answer.tsx";
-import { sortByName } from "../state/by-name.ts";
 import { seenNamespaces } from "../store.ts";
 
 export interface ListedColumn<T> extends Column<T> {

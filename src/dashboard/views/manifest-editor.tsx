@@ -30,12 +30,7 @@ const wordsByFormat = {
   },
 } as const;
 
-export function ManifestEditor(props: ManifestEditorProps) {
-  // The two formats have separate texts and results.
-  return <Editor key={props.format} {...props} />;
-}
-
-function Editor({ format, edited }: ManifestEditorProps) {
+export function ManifestEditor({ format, edited }: ManifestEditorProps) {
   const editing = useEditing(format, edited);
   const { input, round, faults } = editing;
   const handle = useRef<TextEditorHandle>(null);
@@ -103,10 +98,22 @@ function ApplyButtons({ editing }: { readonly editing: Editing }) {
   };
   return (
     <>
-      <button type="button" class="button" aria-disabled={isBlocked} onClick={() => void submit(true, false)}>
+      <button
+        type="button"
+        class="button"
+        aria-disabled={isBlocked}
+        aria-busy={isSending.value && wasDryRun.current}
+        onClick={() => void submit(true, false)}
+      >
         Preview changes
       </button>
-      <button type="button" class="button primary" aria-disabled={isBlocked} onClick={() => void submit(false, false)}>
+      <button
+        type="button"
+        class="button primary"
+        aria-disabled={isBlocked}
+        aria-busy={isSending.value && !wasDryRun.current}
+        onClick={() => void submit(false, false)}
+      >
         Apply
       </button>
       {editing.isConflict && (

@@ -6,7 +6,7 @@ import { Icon } from "../parts/icons.tsx";
 import { Logo } from "../parts/logo.tsx";
 import { onDemand } from "../parts/on-demand.tsx";
 import { type Theme, theme, themes } from "../parts/theme.ts";
-import { hrefOf, parseRoute, type Route } from "../routes.ts";
+import { hrefOf, nameSubject, parseRoute, type Route } from "../routes.ts";
 import { nameUser } from "../state/name-user.ts";
 import { hash, hidden, type Session, signOut } from "../store.ts";
 import { ApplicationsView } from "./applications-view.tsx";
@@ -70,7 +70,8 @@ export function Shell({ session }: { readonly session: Session }) {
         <ConnectionBanner />
         <ScopeBanner />
         <SectionTabs menu={menu} route={route} />
-        <View route={route} pages={pages} menu={menu} />
+        {/* Each subject gets a new page, so that none can show the answers or the input for another. */}
+        <View key={nameSubject(route, pages)} route={route} pages={pages} menu={menu} />
       </main>
       <Dialogs />
     </div>
@@ -90,27 +91,27 @@ function View({ route: { ...at }, pages, menu }: RouteProps) {
     case "boards":
       return <BoardsView query={at} />;
     case "board":
-      return <BoardView key={at.node} node={at.node} />;
+      return <BoardView node={at.node} />;
     case "workloads":
       return <ApplicationsView />;
     case "application":
-      return <ApplicationView key={hrefOf(at)} {...at} />;
+      return <ApplicationView {...at} />;
     case "workload":
-      return <WorkloadView key={hrefOf(at)} {...at} />;
+      return <WorkloadView {...at} />;
     case "pods":
       return <PodsView />;
     case "pod":
-      return <PodView key={`${at.namespace}/${at.name}`} {...at} />;
+      return <PodView {...at} />;
     case "mesh":
       return <MeshView />;
     case "services":
-      return <ServicesView key={hrefOf(at)} {...at} />;
+      return <ServicesView {...at} />;
     case "ingresses":
-      return <IngressesView key={hrefOf(at)} {...at} />;
+      return <IngressesView {...at} />;
     case "configs":
       return <ConfigsView {...at} />;
     case "config":
-      return <ConfigView key={`${at.resource}/${at.namespace}/${at.name}`} {...at} />;
+      return <ConfigView {...at} />;
     case "devices":
       return <BrowsersView />;
     case "attention":
@@ -124,7 +125,7 @@ function View({ route: { ...at }, pages, menu }: RouteProps) {
       return page && <page.View path={at.path ?? []} />;
     }
     case "apply":
-      return <ApplyView key={hrefOf(at)} {...at} />;
+      return <ApplyView {...at} />;
   }
 }
 

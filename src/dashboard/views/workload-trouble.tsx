@@ -1,4 +1,4 @@
-/** Why a workload makes no progress: its own reason, its autoscaler's, and the problem of its first affected pod. */
+/** Why a workload makes no progress: its own reason, its autoscaler's, its taken ports, and the problem of its first affected pod. */
 import { readLastLines } from "../link/read-log.ts";
 import { useAnswer } from "../parts/use-answer.tsx";
 import { hrefOf } from "../routes.ts";
@@ -13,9 +13,9 @@ export function WorkloadTrouble({ workload }: { readonly workload: WorkloadState
     (pod) => hasPodProblem(pod) && (workload.verdict.state !== "Updating" || pod.message !== undefined),
   );
   const pod = troubled.find(({ message }) => message !== undefined) ?? troubled[0];
-  const { resource, complete, autoscaler } = workload;
+  const { resource, complete, autoscaler, takenPorts } = workload;
   const reason = complete && pod === undefined ? undefined : workload.reason;
-  if (reason === undefined && autoscaler?.reason === undefined && pod === undefined) return null;
+  if ((reason ?? autoscaler?.reason ?? takenPorts ?? pod) === undefined) return null;
   return (
     <div class="notice tone-warning">
       {reason !== undefined && (
@@ -24,6 +24,9 @@ export function WorkloadTrouble({ workload }: { readonly workload: WorkloadState
         </p>
       )}
       {autoscaler?.reason !== undefined && <p>The autoscaler cannot scale this application: {autoscaler.reason}</p>}
+      {takenPorts !== undefined && (
+        <p>Another program has port {takenPorts.join(", ")}. Stop that program, or publish another port.</p>
+      )}
       {pod !== undefined && <PodTrouble key={pod.uid} pod={pod} />}
     </div>
   );

@@ -22,9 +22,9 @@ it("lists the data of this board only, and counts backups and the copies of onli
   ];
   expect(listLosses("b2", { claims, paths, directories, bridges })).toEqual([
     { subject: "Claim default/notes", lost: "everything" },
-    { subject: "Claim default/copied", lost: "the changes of the last 60s" },
+    { subject: "Claim default/copied", lost: "the changes of the last 60 seconds" },
     { subject: "Claim default/keeper-away", lost: "everything" },
-    { subject: "Folder /srv/data", lost: "the changes of the last 5h" },
+    { subject: "Folder /srv/data", lost: "the changes of the last 5 hours" },
     { subject: "Retained volume of shop/old", lost: "everything" },
     { subject: "Bridge farm/readings", lost: "3 unsent messages" },
   ]);

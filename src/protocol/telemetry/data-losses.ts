@@ -1,5 +1,5 @@
 /** Describes which data would be lost with a board. */
-import { shortDuration } from "#api/printing.ts";
+import { formatDuration } from "#lib/duration-text.ts";
 import type { BridgeOverview } from "./bridge-telemetry.ts";
 import type { ClaimOverview, Overview } from "./overview.ts";
 
@@ -19,11 +19,11 @@ export function listCompleteCopies<T extends Copy>({ copies }: { readonly copies
 
 /** Describes the changes that a copy of that age lacks. An offline board is assumed to have made no more changes. */
 export function describeLostChanges({ offlineMs }: Protection, ageMs: number): string {
-  if (!offlineMs) return `the changes of the last ${shortDuration(ageMs)}`;
-  return `the changes of the ${shortDuration(Math.max(1_000, ageMs - offlineMs))} before it went offline`;
+  if (!offlineMs) return `the changes of the last ${formatDuration(ageMs)}`;
+  return `the changes of the ${formatDuration(ageMs - offlineMs)} before it went offline`;
 }
 
-/** Names the loss, such as `everything` or `the changes of the last 2m`. */
+/** Names the loss, such as `everything` or `the changes of the last 2 minutes`. */
 export function describeDataLoss(claim: Protection): string {
   const [newest] = listCompleteCopies(claim);
   if (newest === undefined)
@@ -42,7 +42,7 @@ export function describeBacklog(
   ageMs?: number,
 ): string | undefined {
   const count = `${backlogMessages} unsent ${backlogMessages === 1 ? "message" : "messages"}`;
-  const known = ageMs === undefined ? count : `at least ${count} (counted ${shortDuration(ageMs)} ago)`;
+  const known = ageMs === undefined ? count : `at least ${count} (counted ${formatDuration(ageMs)} ago)`;
   if (!isOffline) return backlogMessages === 0 ? undefined : known;
   const unknown = "any messages stored since the board went offline";
   return backlogMessages === 0 ? unknown : `${known}, and ${unknown}`;

@@ -181,6 +181,9 @@ export const workloadTelemetrySchema = z.object({
   addresses: z.array(z.string()).optional().meta({
     description: "Where it answers outside the fleet, such as `http://192.168.1.240` or `tcp://192.168.1.11:31883`.",
   }),
+  takenPorts: z.array(z.string()).optional().meta({
+    description: "Its published ports that other programs have, such as `8200/TCP`.",
+  }),
   boards: z
     .array(boardProgressSchema)
     .optional()
@@ -210,7 +213,7 @@ export const workloadTelemetrySchema = z.object({
 export type WorkloadTelemetry = z.infer<typeof workloadTelemetrySchema>;
 
 /** The fields that are derived from the workload object alone. */
-export type RolloutTelemetry = Omit<WorkloadTelemetry, "verdict" | "addresses" | "versions">;
+export type RolloutTelemetry = Omit<WorkloadTelemetry, "verdict" | "addresses" | "takenPorts" | "versions">;
 
 export const claimCopySchema = z.object({
   node: z.string().meta({ description: "The board that keeps the copy." }),

@@ -100,7 +100,7 @@ const hardwareKinds: Readonly<
   DiskNearlyFull: [
     "disk",
     (node, metrics) =>
-      `The disk of ${node} is ${metrics === undefined ? "nearly" : `${Math.floor((100 * metrics.disk.usedBytes) / metrics.disk.totalBytes)} %`} full`,
+      `The disk of ${node} is ${metrics === undefined ? "nearly" : `${Math.round((100 * metrics.disk.usedBytes) / metrics.disk.totalBytes)} %`} full`,
   ],
   DiskWorn: [
     "worn",

@@ -174,6 +174,11 @@ it.each([
   expect(look(measuring({ clockBehindSeconds })).attentions.get("node.b1.clock")?.title).toBe(title);
 });
 
+it("rounds a disk's share as the list of boards does", () => {
+  const { attentions } = look(measuring({ disk: { usedBytes: 926, totalBytes: 1_000 } }));
+  expect(attentions.get("node.b1.disk")?.title).toBe("The disk of b1 is 93 % full");
+});
+
 describe("what a person should look at", () => {
   it.each<[string, Partial<TroubleView>, string[]]>([
     ["nothing where all is well", {}, []],

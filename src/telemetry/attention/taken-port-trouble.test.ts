@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { takenPortsReport } from "#api/services/taken-ports.ts";
 import { makeNode, makePod, makeService } from "#test/support/client/objects.ts";
-import { applicationAddresses } from "../topics/addresses.ts";
+import { applicationAddresses, listTakenPorts } from "../topics/addresses.ts";
 import { planAttention } from "./plan.ts";
 
 const port = { port: 8200, protocol: "TCP" };
@@ -28,6 +28,12 @@ it("a port that no board serves is a problem of the Service's namespace", () => 
   ]);
   expect(listProblems(taken, { ip: "192.168.1.12" })).toEqual([]);
   expect(listProblems()).toEqual([]);
+});
+
+it("an application that answers only at its node port names the port that it has asked for", () => {
+  const spec = { type: "LoadBalancer", selector: {}, ports: [{ ...port, nodePort: 31_000 }] };
+  const services = [makeService("web", { spec, status: { loadBalancer: { ingress: [taken] } } })];
+  expect(listTakenPorts({ services, ingresses: [], pods: [], boards: [] })).toEqual(["8200/TCP"]);
 });
 
 it.each([

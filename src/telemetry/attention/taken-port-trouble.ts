@@ -1,13 +1,12 @@
 /** The problem of a LoadBalancer with a port that no board serves. The users of its namespace do not see the boards' faults. Pure. */
 import type { Service } from "#api/kinds/service.ts";
-import { servesPort } from "#api/services/outside-urls.ts";
+import { listUnservedPorts } from "#api/services/outside-urls.ts";
 import { formatPorts } from "#api/services/taken-ports.ts";
 import type { Trouble } from "./trouble.ts";
 
-export function takenPortTrouble({ metadata: { namespace = "", name }, spec, status }: Service): Trouble | undefined {
-  const { ingress = [] } = status.loadBalancer;
-  if (ingress.length === 0) return undefined;
-  const taken = (spec.ports ?? []).filter((port) => !ingress.some((entry) => servesPort(entry, port)));
+export function takenPortTrouble(service: Service): Trouble | undefined {
+  const { namespace = "", name } = service.metadata;
+  const taken = listUnservedPorts(service);
   if (taken.length === 0) return undefined;
   const command = `bramble describe -n ${namespace} service ${name}`;
   return {

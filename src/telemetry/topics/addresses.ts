@@ -5,7 +5,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import type { Service } from "#api/kinds/service.ts";
 import { type BackendPort, findServicePort, hasBackendPort } from "#api/services/ingress-backend.ts";
 import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
-import { ingressUrls, portUrl, serviceUrls } from "#api/services/outside-urls.ts";
+import { ingressUrls, listUnservedPorts, portUrl, serviceUrls } from "#api/services/outside-urls.ts";
 import { lacksTargetPort } from "#api/services/service-endpoint.ts";
 import { takenPortsReport } from "#api/services/taken-ports.ts";
 
@@ -60,9 +60,23 @@ function proxyPorts({ status }: Ingress, boards: readonly Node[]): { http: numbe
   return { http, https: https ?? 443 };
 }
 
-/** Leaves out the ports that the board leaves to other programs. With `hostNetwork`, the pod is such a program itself. */
-function hostUrls({ spec, status: { hostIP } }: Pod, boards: readonly Node[]): string[] {
+/** Lists the application's ports, such as `8200/TCP`, that are no address because other programs have them. */
+export function listTakenPorts({ services, pods, boards }: AddressContext): string[] {
+  const ofPods = pods.flatMap((pod) => listHostPorts(pod, boards).filter(({ isTaken }) => isTaken));
+  return [
+    ...services.flatMap(listUnservedPorts).map(({ port, protocol }) => `${port}/${protocol}`),
+    ...ofPods.map(({ hostPort, protocol }) => `${hostPort}/${protocol}`),
+  ];
+}
+
+function hostUrls(pod: Pod, boards: readonly Node[]): string[] {
+  const { hostIP } = pod.status;
   if (hostIP === undefined) return [];
+  return listHostPorts(pod, boards).flatMap((port) => (port.isTaken ? [] : portUrl(hostIP, port.hostPort, port)));
+}
+
+/** A port is taken if the board leaves it to another program. With `hostNetwork`, the pod is such a program itself. */
+function listHostPorts({ spec }: Pod, boards: readonly Node[]) {
   const isTaken = (port: number, protocol: string) => {
     const board = boards.find(({ metadata }) => metadata.name === spec.nodeName);
     if (board === undefined || spec.hostNetwork === true) return false;
@@ -71,8 +85,6 @@ function hostUrls({ spec, status: { hostIP } }: Pod, boards: readonly Node[]): s
   return spec.containers
     .flatMap(({ ports = [] }) => ports)
     .flatMap(({ containerPort, hostPort = spec.hostNetwork === true ? containerPort : 0, ...port }) =>
-      hostPort === 0 || isTaken(hostPort, port.protocol)
-        ? []
-        : [portUrl(hostIP, hostPort, { ...port, port: containerPort })],
+      hostPort === 0 ? [] : { ...port, port: containerPort, hostPort, isTaken: isTaken(hostPort, port.protocol) },
     );
 }

@@ -5,6 +5,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { isPodActive, isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { isFailingVerdict, type Verdict } from "#protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import type { UnknownBoard } from "../topics/fleet-view.ts";
@@ -58,7 +59,7 @@ export function judgeWorkload(
     ? []
     : [...new Set([...boards, ...pods.flatMap((pod) => offlineBoardOf(pod, isOffline, nowMs))])]
         .filter(isOffline)
-        .sort();
+        .sort(compareNames);
   // Each board has its own copy, so those that report decide. An offline one has a problem of its own.
   const isCounted = !boards.every(isOffline);
   const closedPort = closedPorts.find(({ isStarting }) => !isStarting);

@@ -92,7 +92,9 @@ const listPods = async () => (await api.get(`${core}/pods`)).body.items.map(({ m
 
 it("shows what is lost and what is left, and changes nothing without consent", async () => {
   const { code, out } = await promote("--board b2");
-  expect(out).toContain("default/first (first): from the copies on b1, 90s old. Lost: the changes of the 30s before");
+  expect(out).toContain(
+    "default/first (first): from the copies on b1, 90 seconds old. Lost: the changes of the 30 seconds before",
+  );
   expect(out).toMatch(
     /left as they are:\n.*default\/alone \(alone\): there is no complete copy of alone; no backup has/,
   );
@@ -105,7 +107,7 @@ it("goes on past an application that fails, and does the rest when it is run aga
   expect(await listPods()).toEqual(["alone", "first"]);
   const again = await promote("--board b2 --yes");
   expect(again).toMatchObject({ code: 0, out: expect.stringContaining("bramble boards add USER@HOST --replaces b2") });
-  expect(again.out).not.toContain("second");
+  expect(again.out).not.toContain("default/second");
   expect(await listPods()).toEqual(["alone"]);
 });
 
@@ -117,8 +119,8 @@ async function buildBackup(id: string, afterMs: number, keys: readonly string[])
 }
 
 it.each([
-  [30_000, /\(first\): on b1, from the backup 0000000a .* The copies are older \(90s\)/],
-  [600_000, /\(first\): from the copies on b1, 90s old.* The last backup is 10m old/],
+  [30_000, /\(first\): on b1, from the backup 0000000a .* The copies are older \(90 seconds\)/],
+  [600_000, /\(first\): from the copies on b1, 90 seconds old.* The last backup is 10 minutes old/],
 ])("takes the newer of the copies and a backup that is %i ms old, and names the other", async (ageMs, line) => {
   const backup = await buildBackup("0000000a", 1_000, ["default/first"]);
   backups = [backup];

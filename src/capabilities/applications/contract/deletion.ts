@@ -119,7 +119,9 @@ async function findOwnedParts(session: RequestSession, { parts, workloads }: Rea
 function listPasswordWarnings({ remove, data }: Removals): string[] {
   const secrets = remove.filter((object) => object.kind === "Secret" && object["type"] === "Opaque");
   if (secrets.length === 0 || data.every(({ metadata }) => isBoardClaim(metadata.name))) return [];
-  return ["Its Secrets go even if its data stays. First note any password or key that this data needs."];
+  return [
+    "Its Secrets go to the trash even if its data stays. To keep the data for longer, note its passwords and keys.",
+  ];
 }
 
 /** Devices have no namespace. A user who may not list them could not have created any. */

@@ -1,6 +1,8 @@
 /** The button that lets all applications of a lost board go on elsewhere. */
+
 import type { KubeApi } from "#dashboard/link/kube-api.ts";
 import { ActionButton, type Task } from "#dashboard/parts/actions.tsx";
+import { localizeTimes } from "#dashboard/state/browser-times.ts";
 import { UsageError } from "#lib/errors.ts";
 import { type BoardRecovery, prepareBoardRecovery } from "../contract/lost-board/recover-board.ts";
 import { DialogList } from "./dialog-list.tsx";
@@ -23,13 +25,13 @@ async function planRecovery(api: KubeApi, node: string): Promise<Task> {
   if (steps.length === 0 && lost.length > 0) return planEmptyStart(node, lost);
   if (steps.length === 0)
     throw new UsageError(
-      left.length === 0 ? `No application waits for ${node}.` : `Nothing can go on: ${left.join(". ")}`,
+      left.length === 0 ? `No application waits for ${node}.` : `Nothing can go on: ${localizeTimes(left.join(". "))}`,
     );
   const details = (
     <>
-      <DialogList label="Applications that go on" lines={steps} />
+      <DialogList label="Applications that go on" lines={steps.map(localizeTimes)} />
       {left.length > 0 && <p>These are left as they are:</p>}
-      <DialogList label="Data that is left" lines={left} />
+      <DialogList label="Data that is left" lines={left.map(localizeTimes)} />
       <p>If {node} returns with its data, it puts that aside. Nothing is merged or deleted.</p>
     </>
   );
@@ -40,7 +42,7 @@ async function planRecovery(api: KubeApi, node: string): Promise<Task> {
         ? "Others still wait for it."
         : "Now remove it, and add a new board.";
   return {
-    confirm: { title: `Go on without ${node}?`, details, warnings },
+    confirm: { title: `Go on without ${node}?`, details, warnings: warnings.map(localizeTimes) },
     async run() {
       const failures = await run();
       if (failures.length > 0) throw new UsageError(`The others go on, but these have failed: ${failures.join(". ")}`);

@@ -84,5 +84,6 @@ async function planRestore(api: KubeApi, record: StoredRecord, onRestored: () =>
     },
     begun: `${name} is being restored. Keep this tab open.`,
     done: `${name} is restored.`,
+    subject: applicationKey(record.deleted),
   };
 }

@@ -1,6 +1,8 @@
 /** The question before an application is deleted: it lists what goes and what stays, and asks about the data. */
+
 import { type Signal, signal } from "@preact/signals";
 import { recreateObject } from "#api/requests/recreate-object.ts";
+import { applicationKey } from "#api/rules/applications/application-ref.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { Task } from "#dashboard/parts/actions.tsx";
 import { hrefOf } from "#dashboard/routes.ts";
@@ -36,6 +38,7 @@ export async function planDeletionTask({ api, session, application }: Subject): 
     run,
     begun: `${name} is being deleted. Keep this tab open until its pods have ended.`,
     done: `${name} is deleted.`,
+    subject: applicationKey(application),
   };
 }
 

@@ -1,14 +1,16 @@
 /** The backups in a schedule's repository, newest first. */
+
 import { useSignal } from "@preact/signals";
 import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
 import { Answered } from "#dashboard/parts/use-answer.tsx";
+import { formatLocalTime } from "#dashboard/state/browser-times.ts";
 import { formatBytes, formatCount } from "#dashboard/state/format-values.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
+import { compareNames } from "#lib/by-name.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { parseClaimKey } from "../contract/source-entries.ts";
 import { restoreHref } from "./backup-links.ts";
-import { formatLocalTime } from "./browser-times.ts";
 import { OtherFleet } from "./other-fleet.tsx";
 import { useScheduleBackups } from "./read-schedules.ts";
 
@@ -65,7 +67,7 @@ interface BackupRowProps {
 function BackupRow({ backup, schedule, isForeign }: BackupRowProps) {
   const claimCount = backup.claims.filter(({ claim }) => parseClaimKey(claim) !== undefined).length;
   const pathCount = backup.claims.length - claimCount;
-  const boards = [...new Set(backup.claims.flatMap(({ board }) => board ?? []))].sort();
+  const boards = [...new Set(backup.claims.flatMap(({ board }) => board ?? []))].sort(compareNames);
   return (
     <tr>
       <td class="cell-name">

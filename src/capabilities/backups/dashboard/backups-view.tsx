@@ -17,8 +17,7 @@ const back = { to: backupsPage, label: "Backups" };
 
 export function BackupsView({ path: [form, ...rest] }: { readonly path: readonly string[] }) {
   const changes = useSignal(0);
-  // A form that has just closed may have saved a schedule.
-  const answer = useSchedules(`${form} ${changes.value}`);
+  const answer = useSchedules(`${changes.value}`);
   const mayCreate = useIsAllowed(administratorRight) === true;
   if (form === "new") {
     return (
@@ -31,7 +30,7 @@ export function BackupsView({ path: [form, ...rest] }: { readonly path: readonly
     const change = (all: readonly BackupSchedule[]) => {
       const schedule = all.find(({ metadata }) => metadata.name === rest[0]);
       if (schedule === undefined) return <Nothing>There is no schedule with this name.</Nothing>;
-      return <ScheduleForm key={rest[0]} schedule={schedule} isFirst={false} />;
+      return <ScheduleForm schedule={schedule} isFirst={false} />;
     };
     return (
       <Page title={`Change ${rest[0] ?? ""}`} back={back}>
@@ -42,7 +41,7 @@ export function BackupsView({ path: [form, ...rest] }: { readonly path: readonly
   if (form === "restore") {
     return (
       <Page title="Restore a claim" back={back}>
-        <Answered answer={answer}>{(all) => <RestoreView key={rest.join("/")} schedules={all} path={rest} />}</Answered>
+        <Answered answer={answer}>{(all) => <RestoreView schedules={all} path={rest} />}</Answered>
       </Page>
     );
   }

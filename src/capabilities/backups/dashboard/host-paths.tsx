@@ -5,9 +5,9 @@ import { BoardLink } from "#dashboard/parts/board-link.tsx";
 import { Ago } from "#dashboard/parts/figures.tsx";
 import { LongName } from "#dashboard/parts/long-name.tsx";
 import { useAnswer } from "#dashboard/parts/use-answer.tsx";
-import { sortByName } from "#dashboard/state/by-name.ts";
 import { formatCount } from "#dashboard/state/format-values.ts";
 import { pods, seenNamespaces } from "#dashboard/store.ts";
+import { sortByName } from "#lib/by-name.ts";
 import { sharePath } from "#protocol/namespace-share.ts";
 import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 

@@ -1,13 +1,13 @@
 /** Tells a fleet that was set up anew of the backups of the lost one, and offers both ways to get its data back. */
 import { findCondition } from "#api/meta/condition.ts";
 import { Command } from "#dashboard/parts/command.tsx";
+import { formatLocalTime } from "#dashboard/state/browser-times.ts";
 import { type Backup, findGroupInBackup } from "../contract/backup-catalogue.ts";
 import { olderBackupsCondition } from "../contract/backup-schedule.ts";
 import { formatFleetRestoreCommand } from "../contract/older-backups.ts";
 import type { ScheduleBackups } from "../contract/restore/choose-restore.ts";
 import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
 import { restoreHref } from "./backup-links.ts";
-import { formatLocalTime } from "./browser-times.ts";
 
 export function OtherFleet({ source }: { readonly source: ScheduleBackups }) {
   const { metadata, spec, status } = source.schedule;

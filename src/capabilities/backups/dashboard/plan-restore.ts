@@ -4,6 +4,7 @@ import { controllerOf } from "#api/meta/owner.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
 import { boardLabel } from "#api/volume-names.ts";
 import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import { formatLocalTime } from "#dashboard/state/browser-times.ts";
 import { formatCount } from "#dashboard/state/format-values.ts";
 import { areSavedAtOneMoment } from "../contract/backup-catalogue.ts";
 import { parsePathKey } from "../contract/path-key.ts";
@@ -12,7 +13,6 @@ import { opensEarlierBackups } from "../contract/restore/open-earlier-backups.ts
 import type { Replacement } from "../contract/restore/replace-data.ts";
 import { prepareRestoreBeside } from "../contract/restore/restore-beside.ts";
 import { listClaimsUsedWith, type PreparedRestore, prepareRestore } from "../contract/restore/restore-group.ts";
-import { formatLocalTime } from "./browser-times.ts";
 
 export interface RestoreWanted {
   readonly claim: ClaimName;

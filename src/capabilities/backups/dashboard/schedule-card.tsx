@@ -8,8 +8,9 @@ import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
 import { Ago, Badge } from "#dashboard/parts/figures.tsx";
 import { LongName } from "#dashboard/parts/long-name.tsx";
 import { Facts } from "#dashboard/parts/page.tsx";
+import { formatLocalTime, localizeTimes } from "#dashboard/state/browser-times.ts";
 import { formatBytes, startSentence } from "#dashboard/state/format-values.ts";
-import { isZoneOfBrowser } from "#dashboard/state/read-time-zone.ts";
+import { findBrowserZone } from "#dashboard/state/read-time-zone.ts";
 import type { Tone } from "#dashboard/state/tone.ts";
 import { now, session } from "#dashboard/store.ts";
 import {
@@ -26,7 +27,6 @@ import { nextScheduledMs } from "../contract/next-scheduled.ts";
 import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
 import { administratorRight, backupsHref, restoreHref, schedulesRight } from "./backup-links.ts";
 import { BackupList } from "./backup-list.tsx";
-import { formatLocalTime, localizeTimes } from "./browser-times.ts";
 
 const firstShownMax = 12;
 
@@ -126,7 +126,7 @@ function describeState(
 function describeNextRun(spec: BackupScheduleSpec, nowMs: number): string {
   const { timeZone = "UTC" } = spec;
   if (spec.suspend === true) return "only on request";
-  const nextMs = isZoneOfBrowser(timeZone) ? nextScheduledMs(spec, nowMs) : undefined;
+  const nextMs = findBrowserZone(timeZone) ? nextScheduledMs(spec, nowMs) : undefined;
   return nextMs === undefined ? `${spec.schedule} (${timeZone})` : formatLocalTime(nextMs);
 }
 

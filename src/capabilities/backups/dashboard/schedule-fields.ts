@@ -3,6 +3,7 @@
 import { labelSelectorText } from "#api/selectors/label-selector.ts";
 import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
 import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { readTimeZone } from "#dashboard/state/read-time-zone.ts";
 import { UsageError } from "#lib/errors.ts";
 import { type CredentialKey, neededCredentials } from "../contract/backup-credentials.ts";
 import type { BackupSchedule, BackupScheduleSpec } from "../contract/backup-schedule.ts";
@@ -180,7 +181,7 @@ function buildSpec(fields: ScheduleFields, before: BackupScheduleSpec): BackupSc
     board: fields.board || undefined,
     allowSystemDisk: (fields.target === "disk" && fields.allowSystemDisk) || undefined,
     schedule: timePresets.has(fields.when) ? fields.when : fields.cron.trim(),
-    timeZone: fields.timeZone.trim() || undefined,
+    timeZone: readTimeZone(fields.timeZone),
     suspend: fields.when === "request" || undefined,
     keep: {
       last: parseCount(fields.last, "Last backups") ?? newSpec.keep.last,

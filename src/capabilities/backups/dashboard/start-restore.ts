@@ -3,12 +3,12 @@
 import { type RequestSession, retryUntilVoterAnswers } from "#api/typed-requests.ts";
 import { openRequestSession } from "#dashboard/link/request-session.ts";
 import { errorMessage, showNotice } from "#dashboard/parts/actions.tsx";
+import { localizeTimes } from "#dashboard/state/browser-times.ts";
 import { session } from "#dashboard/store.ts";
 import { UsageError } from "#lib/errors.ts";
 import { findClaim } from "../contract/restore/restore-group.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { parseClaimKey } from "../contract/source-entries.ts";
-import { localizeTimes } from "./browser-times.ts";
 import type { RestorePlan } from "./plan-restore.ts";
 import { findRestoreRun, type RestoreRun, recordRestoreRun } from "./restore-runs.ts";
 

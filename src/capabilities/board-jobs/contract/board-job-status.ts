@@ -79,7 +79,8 @@ const stageSchema = define(
  * - `Refused`: admission or a quota forbids the pod, so no runs start.
  * - `Running`: without a schedule, some boards have yet to run it.
  * - `Halted`: a stage has failed, or waits for a person.
- * - `Complete`, `Failed`: every selected board has ended its run, and all or not all have succeeded.
+ * - `Complete`: every selected board has succeeded.
+ * - `Failed`: a board has not succeeded, and all others have ended their runs or are offline.
  */
 const phases = ["Scheduled", "Suspended", "Refused", "Running", "Halted", "Complete", "Failed"] as const;
 export type BoardJobPhase = (typeof phases)[number];

@@ -1,4 +1,5 @@
 /** The order and the wording of the table of runs, for the command line and the dashboard. It loads no schema. */
+import { compareNames } from "#lib/by-name.ts";
 import { formatLocalTime } from "#lib/local-time.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { BoardState } from "./board-job-status.ts";
@@ -22,15 +23,13 @@ const stateNotes: Readonly<Partial<Record<BoardState, string>>> = {
   Held: "the stage has not begun",
 };
 
-const byName = new Intl.Collator("en", { numeric: true });
-
 /** Sorts by state, then offline boards first, then by name. */
 export function sortRows(rows: readonly RunRow[]): RunRow[] {
   return rows.toSorted(
     (one, other) =>
       ranks[one.state] - ranks[other.state] ||
       Number(one.isOnline) - Number(other.isOnline) ||
-      byName.compare(one.board, other.board),
+      compareNames(one.board, other.board),
   );
 }
 

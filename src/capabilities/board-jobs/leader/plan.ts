@@ -141,7 +141,8 @@ function planWith(
   const groups = groupBoards(judgeAll(staging?.stages));
   const leaving = findLeavingBoards(view, nodes);
   const status = { observedGeneration: job.metadata.generation, order, stages: staging?.stages, boards: groups };
-  const { phase, message } = choosePhase(status, order, staging, isExpired);
+  const offline = new Set(nodes.filter((node) => !isNodeReady(node)).map(({ metadata }) => metadata.name));
+  const { phase, message } = choosePhase(status, order, staging, isExpired, offline);
   const stray = leaving && `no longer selected, but offline, so runs may go on: ${formatBoardNames(leaving)}`;
   const messages = [message, stray].filter((text) => text !== undefined).join("; ");
   return {
@@ -208,6 +209,7 @@ function choosePhase(
   { schedule, suspend }: BoardJobOrder,
   staging: StagesPlan | undefined,
   isExpired: boolean,
+  offline: ReadonlySet<string>,
 ): Pick<BoardJobStatus, "phase" | "message"> {
   const unaware = listBoardsIn(status, "Unaware");
   const names = formatBoardNames(unaware);
@@ -223,6 +225,10 @@ function choosePhase(
     const hasSucceeded = !isEmpty && status.boards?.every(({ state }) => state === "Succeeded");
     return { phase: hasSucceeded ? "Complete" : "Failed", message: open };
   }
+  // No result of an offline board can make up for a failure.
+  const hasFailed = listBoardsIn(status, "Failed", "Missed").length > 0 && !staging?.isHalted;
+  if (hasFailed && excluded.length === 0 && offline.isSupersetOf(new Set(owing)))
+    return { phase: "Failed", message: `offline, and still without a result: ${formatBoardNames(owing)}` };
   const blocked = excluded.length === 0 ? undefined : `it cannot run yet on ${formatBoardNames(excluded)}`;
   return { phase: staging?.isHalted ? "Halted" : "Running", message: staging?.message ?? open ?? blocked };
 }

@@ -1,6 +1,6 @@
 /** Sorts the boards of a BoardSettings into sections: those in trouble, each begun stage, and the rest. Pure. */
 import type { TileSection } from "#dashboard/parts/tile-groups.tsx";
-import { compareNames } from "#dashboard/state/by-name.ts";
+import { compareNames } from "#lib/by-name.ts";
 import {
   type BoardSettingsStatus,
   type BoardState,

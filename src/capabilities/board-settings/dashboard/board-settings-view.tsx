@@ -22,7 +22,7 @@ export function BoardSettingsView({ path: [first, name, last] }: { readonly path
         <Nothing>{notAllowed} Only administrators see the settings of boards.</Nothing>
       </Page>
     );
-  if (name) return last === "edit" ? <EditPage key={name} name={name} /> : <SettingsPage key={name} name={name} />;
+  if (name) return last === "edit" ? <EditPage name={name} /> : <SettingsPage name={name} />;
   return first === "new" ? <NewPage /> : <ListPage />;
 }
 

@@ -48,9 +48,12 @@ export function judgeBoard(
   if (conflict !== undefined) return { state: "Conflict", message: conflict };
   if (state === "Applied" || state === "Prepared") return { state, message };
   const isCurrent = answer?.attempt === (spec.attempt ?? 0);
-  if (state === "Unable" && (isCurrent || !isConnected(node))) return { state, message };
+  if (state === "Unable" && (isCurrent || !isConnected(node))) {
+    const heldBack = settingsOf(object).size > 1 && "until that is solved, it takes none of these settings";
+    return { state, message: [message, heldBack].filter(Boolean).join("; ") || undefined };
+  }
   if (isCurrent && (state === "GoneBack" || state === "Changed")) return { state, reason, message };
-  if (!isConnected(node)) return { state: "Owed" };
+  if (!isConnected(node)) return { state: "Owed", message: "it is offline, and gets the change when it returns" };
   if (!isCurrent) return { state: "Pending", readiness: "unaware" };
   return { state: "Pending", readiness: state === "Ready" ? "ready" : "busy", message };
 }

@@ -136,6 +136,15 @@ describe("turns", () => {
     expect([listBoardsIn(fleet.plan(), "Owed"), listBoardsIn(fleet.plan(), "Unable")]).toEqual([["a"], ["b", "d"]]);
   });
 
+  it("say that an owed board is offline, and that one setting holds back the others", () => {
+    const fleet = makeFleet("a b", { ...metered, timeZone: "Europe/Berlin" });
+    Object.assign(fleet, { away: ["a"], states: { b: "Unable" } });
+    expect(fleet.plan().boards?.map(({ message }) => message)).toEqual([
+      "until that is solved, it takes none of these settings",
+      "it is offline, and gets the change when it returns",
+    ]);
+  });
+
   it("wait for a new answer from an unable board after another try", () => {
     const fleet = makeFleet("a b", { ...metered, attempt: 1 });
     Object.assign(fleet, { away: ["b"], states: { a: "Unable", b: "Unable" } });

@@ -9,7 +9,7 @@ import { OriginNotice } from "#dashboard/parts/origin-notice.tsx";
 import { Page } from "#dashboard/parts/page.tsx";
 import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
 import type { ObjectPlace } from "#dashboard/routes.ts";
-import { connection } from "#dashboard/store.ts";
+import { connection, workloads } from "#dashboard/store.ts";
 import { DeployImageForm, EditImageForm } from "./deploy-image-form.tsx";
 import { readEdited } from "./read-edited.ts";
 
@@ -21,8 +21,7 @@ const tabsByFormat = { compose: "Compose file", yaml: "YAML" } as const;
 
 export function DeployView({ path }: { readonly path: readonly string[] }) {
   const [tab, first, resource, name] = path;
-  if (tab === "edit" && first && resource && name)
-    return <EditView key={path.join("/")} workload={{ namespace: first, resource, name }} />;
+  if (tab === "edit" && first && resource && name) return <EditView workload={{ namespace: first, resource, name }} />;
   const format = tab === "compose" || tab === "yaml" ? tab : undefined;
   return (
     <Page title="Deploy" back={{ to: { view: "workloads" }, label: "Applications" }}>
@@ -36,8 +35,12 @@ function EditView({ workload }: { readonly workload: ObjectPlace }) {
   const answer = useAnswer((api) => readEdited(api.send, workload), connection.value.type);
   // Headings leave out the namespace.
   const name = nameOnPage(workload).replace(/^.*\//, "");
+  const isWholeFile =
+    answer.value !== undefined && "place" in answer.value && answer.value.place.resource === "secrets";
+  const { namespace, resource } = workload;
+  const whole = isWholeFile ? workloads.value.get(`${namespace}/${resource}/${workload.name}`)?.application : undefined;
   return (
-    <Page title={`Edit ${name}`} back={{ to: { view: "workload", ...workload }, label: name }}>
+    <Page title={`Edit ${whole?.name ?? name}`} back={{ to: { view: "workload", ...workload }, label: name }}>
       <OriginNotice place={workload} isEditing />
       <Answered answer={answer}>
         {(edited) =>
@@ -46,7 +49,7 @@ function EditView({ workload }: { readonly workload: ObjectPlace }) {
           ) : (
             <>
               <p class="quiet">The form cannot show this application, because {edited.reason}.</p>
-              <ManifestEditor format={edited.place.resource === "secrets" ? "compose" : "yaml"} edited={edited.place} />
+              <ManifestEditor format={isWholeFile ? "compose" : "yaml"} edited={edited.place} />
             </>
           )
         }

@@ -9,6 +9,8 @@ export const devicesDashboard: DashboardExtension = {
   pages: [
     {
       name: "hardware",
+      // The form for a name uses the list's scan, which has asked every board.
+      subjectLength: 0,
       words: "Devices",
       section: "Boards",
       purpose: "Give applications a USB stick, a camera or pins.",

@@ -9,6 +9,7 @@ import { Badge } from "#dashboard/parts/figures.tsx";
 import { Nothing } from "#dashboard/parts/page.tsx";
 import { formatCount } from "#dashboard/state/format-values.ts";
 import { session } from "#dashboard/store.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { explainDeviceRefusal } from "../contract/device-access.ts";
 import { describeDeviceMatch, pluggedCondition } from "../contract/device-match.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
@@ -33,7 +34,7 @@ export function NamedTable({ devices, templates, onChanged }: NamedTableProps) {
     <table class="rows listed devices" aria-label="Named devices">
       <ColumnHeads columns={["Name", "Plugged into", "Used by", ...(mayDelete ? ["Actions"] : [])]} />
       <tbody>
-        {names.sort().map((name) => {
+        {names.sort(compareNames).map((name) => {
           const device = devices.find(({ metadata }) => metadata.name === name);
           const users = requests.filter((request) => request.name === name);
           return (

@@ -1,6 +1,8 @@
 /** Finds the board's plugged and built-in devices in sysfs. A device that is removed during the scan is left out. */
+
 import { readdir, readFile, readlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import { compareNames } from "#lib/by-name.ts";
 import type { DeviceFile, FoundDevice } from "../board/ports.ts";
 
 type FileAt = (path: string) => Promise<DeviceFile | undefined>;
@@ -26,8 +28,6 @@ const linkFolders = ["/dev/serial/by-id", "/dev/serial/by-path", "/dev/v4l/by-id
 const storageClass = "08";
 const hubClass = "09";
 
-const byNumbers = new Intl.Collator("en", { numeric: true }).compare;
-
 export async function scanDevices(root: string, fileAt: FileAt): Promise<readonly FoundDevice[]> {
   const folder = join(root, "sys/dev/char");
   const links = await readLinksByTarget(root, fileAt);
@@ -49,7 +49,7 @@ export async function scanDevices(root: string, fileAt: FileAt): Promise<readonl
       ...(await readDeviceIdentity(directory)),
     });
   }
-  found.sort((one, other) => byNumbers(one.path, other.path));
+  found.sort((one, other) => compareNames(one.path, other.path));
   return Array.from(Map.groupBy(found, deviceGroupKey).values(), mergeDevices);
 }
 

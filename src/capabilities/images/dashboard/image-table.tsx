@@ -7,6 +7,7 @@ import { Badge } from "#dashboard/parts/figures.tsx";
 import { hrefOf } from "#dashboard/routes.ts";
 import { formatBytes, formatCount } from "#dashboard/state/format-values.ts";
 import { pods, session, workloads } from "#dashboard/store.ts";
+import { compareNames } from "#lib/by-name.ts";
 import type { ImageRow } from "../contract/image-rows.ts";
 import { describeRemovalRisk, listLoadedNames } from "../contract/image-use.ts";
 import type { BoardJobImage } from "../contract/list-board-job-images.ts";
@@ -46,7 +47,7 @@ export function ImageTable({ label, rows, images, ofJobs, onRemoved }: ImageTabl
         </td>
         <td data-label="Size">{formatBytes(row.sizeBytes)}</td>
         <td class="cell-boards" data-label="On boards">
-          <Boards names={[...new Set([...(row.loaded?.keptOn ?? []), ...row.inEngines])].sort()} />
+          <Boards names={[...new Set([...(row.loaded?.keptOn ?? []), ...row.inEngines])].sort(compareNames)} />
           {loaded && <MissingCopies image={loaded} />}
         </td>
         <td class="cell-users" data-label="Used by">

@@ -5,7 +5,7 @@ import type { Node } from "#api/kinds/node.ts";
 import { Command } from "#dashboard/parts/command.tsx";
 import { Filter, Nothing, Page } from "#dashboard/parts/page.tsx";
 import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
-import { sortByName } from "#dashboard/state/by-name.ts";
+import { sortByName } from "#lib/by-name.ts";
 import { buildImageRows } from "../contract/image-rows.ts";
 import { listBoardJobImages } from "../contract/list-board-job-images.ts";
 import type { LoadedImage } from "../contract/loaded-image.ts";

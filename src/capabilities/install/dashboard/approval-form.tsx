@@ -1,9 +1,12 @@
 /** The form that approves a waiting board: as a new one, or in the place of one that is offline. */
+
 import { useSignal } from "@preact/signals";
 import { siteLabel } from "#api/board-labels.ts";
 import { errorMessage } from "#dashboard/parts/actions.tsx";
 import { ListField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
 import { boardsByName, session } from "#dashboard/store.ts";
+import { UsageError } from "#lib/errors.ts";
+import { nodeNamePattern } from "#protocol/join-exchange.ts";
 import {
   type ApproveAnswer,
   type ApproveRequest,
@@ -112,6 +115,8 @@ export function ApprovalForm({ board, old, onDone }: ApprovalFormProps) {
 }
 
 function toRequest(board: string, { name, site, labels, replaces }: Choice): ApproveRequest {
+  if (replaces === "" && !nodeNamePattern.test(name.trim()))
+    throw new UsageError("Enter a name of up to 63 lower-case letters, digits and hyphens, such as shop-pi.");
   const pairs = labels.map(({ key, value }) => [key.trim(), value.trim()]).filter((pair) => pair.join("") !== "");
   if (site.trim() !== "") pairs.push([siteLabel, site.trim()]);
   return { board, labels: Object.fromEntries(pairs), ...(replaces === "" ? { name: name.trim() } : { replaces }) };

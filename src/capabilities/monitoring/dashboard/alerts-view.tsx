@@ -14,7 +14,7 @@ const listRoute = { view: "added", name: "alerts" } as const;
 
 export function AlertsView({ path: [form, name] }: { readonly path: readonly string[] }) {
   if (form === "new") return <FormPage key="" name={undefined} />;
-  return form === "change" && name ? <FormPage key={name} name={name} /> : <ReceiverList />;
+  return form === "change" && name ? <FormPage name={name} /> : <ReceiverList />;
 }
 
 function ReceiverList() {

@@ -1,5 +1,7 @@
 /** Converts between a receiver and the fields of its form. Pure. */
+
 import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { readTimeZone } from "#dashboard/state/read-time-zone.ts";
 import { UsageError } from "#lib/errors.ts";
 import type { AlertReceiver } from "../contract/alert-receiver.ts";
 import { buildMatch, buildReceiver, type ReceiverOptions } from "../contract/receiver-settings.ts";
@@ -98,7 +100,7 @@ function readOptions(input: ReceiverInput): ReceiverOptions {
     type,
     topic: type === "mqtt" ? requireText(input.topic, "Enter the topic.") : undefined,
     chat: type === "telegram" ? requireText(input.chat, "Enter the chat's id.") : undefined,
-    timeZone: input.timeZone.trim() || undefined,
+    timeZone: readTimeZone(input.timeZone),
     dashboardUrl: input.dashboardUrl.trim() || undefined,
     logLines: input.logLines || undefined,
     match: buildMatch({

@@ -305,5 +305,5 @@ it("calls no offline board done after a user's undo", async () => {
   await fleet.runs(["v1", "v2", "v2", "v2"]);
   await rollout("undo");
   await fleet.runs(["v1", "v1", "v1", "v1"]);
-  expect((await rollout("status --watch=false")).out).toMatch(/^b4 +offline +it ran this version when last seen$/m);
+  expect((await rollout("status --watch=false")).out).toMatch(/^b4 +offline +last seen with this version$/m);
 });

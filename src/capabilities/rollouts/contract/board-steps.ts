@@ -94,7 +94,7 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
       if (current !== undefined && hasReadyContainers(current)) {
         // The board has not been heard since the undo, so nobody knows that it is well.
         if (isAway(node) && (known?.isReturn || known?.phase === "Undone" || known?.undoing !== undefined))
-          return { node: name, step: "owed", why: "it ran this version when last seen" };
+          return { node: name, step: "owed", why: "last seen with this version" };
         const why = findDoubt(current, hasStages);
         return why === undefined ? { node: name, step: "done" } : { node: name, step: "switching", why };
       }

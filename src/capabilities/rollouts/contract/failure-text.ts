@@ -5,7 +5,8 @@ import type { RolloutFailure, RolloutStatus } from "./rollout-state.ts";
 /** Returns a text such as `revision 3 failed on shed: …`. `others` is the number of further failures. */
 export function describeFailure({ version, revision, node, cause }: RolloutFailure, others = 0): string {
   const which = revision === undefined ? `version ${version}` : `revision ${revision}`;
-  const where = node === undefined ? "" : ` on ${node}${others > 0 ? ` and in ${others} more places` : ""}`;
+  const more = others > 0 ? ` and in ${others} more ${others === 1 ? "place" : "places"}` : "";
+  const where = node === undefined ? "" : ` on ${node}${more}`;
   return `${which} failed${where}: ${cause}`;
 }
 

@@ -4,8 +4,8 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { nameOnPage } from "#dashboard/parts/application-link.tsx";
 import { SelectField } from "#dashboard/parts/form/fields.tsx";
-import { sortByName } from "#dashboard/state/by-name.ts";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { sortByName } from "#lib/by-name.ts";
 
 interface WorkloadChoiceProps {
   readonly offered: readonly WorkloadState[];

@@ -1,7 +1,9 @@
 /** The part of `bramble status` that shows a site's boards, applications and BoardJobs while no voter answers. */
+
 import { type AnswerPart, listFacts, toIsoTime } from "#cli/answer.ts";
 import { textTable } from "#cli/output.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { formatLocalTime } from "#lib/local-time.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { BoardAnswer, PodSummary } from "../contract/board-summary.ts";
@@ -49,7 +51,7 @@ export function describeSiteStatus(answers: readonly BoardAnswer[], nowMs: numbe
 }
 
 function compareRows(one: readonly string[], other: readonly string[]): number {
-  return one.join(" ").localeCompare(other.join(" "), "en", { numeric: true });
+  return compareNames(one.join(" "), other.join(" "));
 }
 
 function describeBoard(answer: BoardAnswer, isOwn: boolean): string {
@@ -72,7 +74,7 @@ function listJobRows(answers: readonly BoardAnswer[], nowMs: number): string[][]
   const groups = Map.groupBy(rows, ({ job, state }) => JSON.stringify([job, state]));
   return Array.from(groups.values(), (alike) => {
     const { job = [], state = [] } = alike[0] ?? {};
-    const boards = formatBoardNames(alike.map(({ board }) => board).sort());
+    const boards = formatBoardNames(alike.map(({ board }) => board));
     return [...job, boards, ...state].map((cell) => toOneLine(cell));
   });
 }

@@ -7,10 +7,10 @@ import { Ago } from "#dashboard/parts/figures.tsx";
 import { Facts } from "#dashboard/parts/page.tsx";
 import { useApplicationClaims } from "#dashboard/parts/use-application-claims.ts";
 import { hrefOf } from "#dashboard/routes.ts";
-import { sortByName } from "#dashboard/state/by-name.ts";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { ownedPods } from "#dashboard/state/workload-progress.ts";
 import { podsByName } from "#dashboard/store.ts";
+import { sortByName } from "#lib/by-name.ts";
 import { ClaimSafety, Loss } from "./claim-safety.tsx";
 
 /** Each claim that is shown asks the voter for its state, and an application may have one on each of 200 boards. */

@@ -6,12 +6,9 @@ import type { ClaimState } from "#dashboard/state/fleet-state.ts";
 import { asideOfAnnotation } from "../contract/volume-names.ts";
 
 /** Renders nothing for any other claim. */
-export function AsideNotice({ claim: { key, namespace, name } }: { readonly claim: ClaimState }) {
+export function AsideNotice({ claim: { namespace, name } }: { readonly claim: ClaimState }) {
   const path = apiPath({ namespace, resource: "persistentvolumeclaims", name });
-  const metadata = useAnswer((api) => readObject(api.send, path), key).value?.metadata;
-  // The answer may still belong to the claim that the page showed before.
-  if (metadata?.name !== name || metadata.namespace !== namespace) return null;
-  const original = metadata.annotations?.[asideOfAnnotation];
+  const original = useAnswer((api) => readObject(api.send, path), "").value?.metadata.annotations?.[asideOfAnnotation];
   if (original === undefined) return null;
   return (
     <p class="notice tone-quiet">

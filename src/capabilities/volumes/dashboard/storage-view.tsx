@@ -11,12 +11,12 @@ import { Nothing, Page, Tabs, type TabsProps } from "#dashboard/parts/page.tsx";
 import { ShortList } from "#dashboard/parts/short-list.tsx";
 import { hrefOf } from "#dashboard/routes.ts";
 import { hasCurrentData } from "#dashboard/state/board-status.ts";
-import { sortByName } from "#dashboard/state/by-name.ts";
 import type { BoardState, ClaimState } from "#dashboard/state/fleet-state.ts";
 import { formatBytes, formatCount } from "#dashboard/state/format-values.ts";
 import { usedFraction } from "#dashboard/state/metric-history.ts";
 import type { Tone } from "#dashboard/state/tone.ts";
 import { attention, boards, claims, currentMoment, hidden } from "#dashboard/store.ts";
+import { sortByName } from "#lib/by-name.ts";
 import { AsideNotice } from "./aside-notice.tsx";
 import { ClaimActions } from "./claim-actions.tsx";
 import { ClaimSafety, Copies } from "./claim-safety.tsx";
@@ -58,7 +58,7 @@ function ClaimPage({ namespace, name, fileNames }: ClaimPageProps) {
       {claim === undefined ? (
         <MissingObject noun="claim" namespace={namespace} />
       ) : fileNames !== undefined ? (
-        <FilesView key={claim.key} claim={claim} names={fileNames} />
+        <FilesView claim={claim} names={fileNames} />
       ) : (
         <section class="card stack" aria-labelledby="data-safety">
           <h2 id="data-safety">Data safety</h2>

@@ -11,6 +11,7 @@ export const volumesDashboard: DashboardExtension = {
   pages: [
     {
       name: "storage",
+      subjectLength: 2,
       words: "Storage",
       View: StorageView,
       section: "Data",

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useContext, useEffect, useMemo } from "preact/hooks";
 import { Extensions } from "../../extension.tsx";
 import type { Action, KubeApi } from "../../link/kube-api.ts";
-import { ChangeSender, type PlannedChange } from "../../link/planned-change.ts";
+import { ChangeSender, type PlannedChange, type PreviewedChange } from "../../link/planned-change.ts";
 import type { Manifest } from "../../link/read-manifests.ts";
 import { hrefOf, type Route } from "../../routes.ts";
 import { connection, session } from "../../store.ts";
@@ -49,6 +49,8 @@ function SignedInForm(props: ChangeFormProps & { readonly api: KubeApi }) {
   const extensions = useContext(Extensions);
   const isAllowed = useIsAllowed(...needs);
   const isSending = useSignal(false);
+  /** The input that the user has submitted before its preview was there. */
+  const waitingKey = useSignal<string | undefined>(undefined);
   const attempts = useSignal(0);
   const failure = useSignal<string | undefined>(undefined);
   /** The objects that unfinished attempts have changed. */
@@ -103,6 +105,12 @@ function SignedInForm(props: ChangeFormProps & { readonly api: KubeApi }) {
     if (typeof next === "function") next();
     else if (next !== undefined && location.hash === openedAt) location.hash = hrefOf(next);
   };
+  const isWaiting = waitingKey.value === key;
+  useEffect(() => {
+    if (isCurrent || waitingKey.value !== key) waitingKey.value = undefined;
+    // A warning must be read first, so the user then has to submit again.
+    if (isWaiting && isCurrent && !isDestructive && !sendable?.changes.some(hasWarnings)) void send();
+  }, [key, isWaiting, isCurrent]);
   const cancel = () => {
     failure.value = undefined;
     made.value = new Set();
@@ -117,7 +125,8 @@ function SignedInForm(props: ChangeFormProps & { readonly api: KubeApi }) {
       noValidate
       onSubmit={(event) => {
         event.preventDefault();
-        void send();
+        if (isCurrent) void send();
+        else waitingKey.value = key;
       }}
     >
       <MarkedField.Provider value={marked}>{children}</MarkedField.Provider>
@@ -145,6 +154,7 @@ function SignedInForm(props: ChangeFormProps & { readonly api: KubeApi }) {
             type="submit"
             class={isDestructive ? "button danger" : "button primary"}
             aria-disabled={sendable === undefined || isSending.value}
+            aria-busy={isWaiting || isSending.value}
           >
             {verb}
           </button>
@@ -157,6 +167,10 @@ function SignedInForm(props: ChangeFormProps & { readonly api: KubeApi }) {
       </div>
     </form>
   );
+}
+
+function hasWarnings({ outcome, gitWarnings = [] }: PreviewedChange): boolean {
+  return gitWarnings.length > 0 || ("warnings" in outcome && outcome.warnings.length > 0);
 }
 
 function describeMadeChanges(objects: ReadonlySet<string>): string {

@@ -62,6 +62,7 @@ export function GroupForm({ boards, onClose, verb, isReady, isDestructive, run, 
           type="submit"
           class={isDestructive ? "button danger" : "button primary"}
           aria-disabled={!isReady || isSending.value}
+          aria-busy={isSending.value}
         >
           {verb}
         </button>

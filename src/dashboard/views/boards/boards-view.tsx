@@ -1,5 +1,5 @@
 /** All boards, with filters that live in the address, and actions for those that are ticked. */
-import { useSignal } from "@preact/signals";
+import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { type BoardMark, boardMarks } from "#protocol/telemetry/board-list.ts";
 import { createBoardSearch } from "#protocol/telemetry/search-boards.ts";
@@ -19,9 +19,11 @@ const columnChoices = [
   { value: "load", words: "Load" },
 ] as const;
 
+/** The ticks outlast a visit to one of the boards. */
+const ticked = signal<ReadonlySet<string>>(new Set());
+
 export function BoardsView({ query }: { readonly query: BoardsQuery }) {
   const { text = "", showsLoad = false } = query;
-  const ticked = useSignal<ReadonlySet<string>>(new Set());
   useEffect(() => {
     lastQuery.value = query;
   }, [query]);

@@ -24,10 +24,13 @@ function Form({ boards, onClose }: GroupFormProps) {
   const isRemoval = useSignal(false);
   const key = name.value.trim();
   const value = isRemoval.value ? "" : text.value.trim();
-  const problem = findLabelProblem([{ key, value }]);
+  const readLabels = (node: string) => knownBoards.value.get(node)?.status?.labels ?? {};
+  const concerned = boards.filter((node) => !isRemoval.value || Object.hasOwn(readLabels(node), key));
+  const lack = key !== "" && concerned.length === 0 ? `None of these boards has the label ${key}.` : undefined;
+  const problem = findLabelProblem([{ key, value }]) ?? lack;
   const isReady = key !== "" && problem === undefined;
   const changes = (isReady ? boards : []).map((node) => {
-    const before = knownBoards.value.get(node)?.status?.labels ?? {};
+    const before = readLabels(node);
     const { [key]: _, ...others } = before;
     return { node, before, after: isRemoval.value ? others : { ...others, [key]: value } };
   });
@@ -42,7 +45,7 @@ function Form({ boards, onClose }: GroupFormProps) {
       verb={isRemoval.value ? "Remove label" : "Set label"}
       isReady={isReady}
       run={run}
-      done={`The label ${key} is ${isRemoval.value ? "removed from" : "set on"} ${formatCount(boards.length, "board")}.`}
+      done={`The label ${key} is ${isRemoval.value ? "removed from" : "set on"} ${formatCount(concerned.length, "board")}.`}
     >
       <div class="form-row">
         <TextField label="Name" value={name.value} suggestions={names} onChange={(typed) => (name.value = typed)} />

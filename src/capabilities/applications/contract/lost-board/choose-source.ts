@@ -4,7 +4,6 @@ import { isNodeReady, type Node } from "#api/kinds/node.ts";
 import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { shortDuration } from "#api/printing.ts";
 import { list, type RequestSession } from "#api/typed-requests.ts";
 import { type Backup, containsAllClaims } from "#capabilities/backups/contract/backup-catalogue.ts";
 import { parsePathKey } from "#capabilities/backups/contract/path-key.ts";
@@ -17,6 +16,7 @@ import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
 import { startClaimsEmpty } from "#capabilities/volumes/contract/give-directories.ts";
 import { type PreparedPromotion, preparePromotion } from "#capabilities/volumes/contract/prepare-promotion.ts";
 import { rankSuitableBoards } from "#capabilities/volumes/contract/suited-boards.ts";
+import { formatDuration } from "#lib/duration-text.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { isWithin } from "#lib/is-within.ts";
 import { describeLostChanges, listCompleteCopies } from "#protocol/telemetry/data-losses.ts";
@@ -101,7 +101,7 @@ function findOverview(overview: readonly ClaimOverview[], { claim: { metadata } 
 
 function describeLoss(claim: ClaimOverview | undefined, ageMs: number | undefined): string {
   if (ageMs === undefined) return ", whose age is not known yet. Lost: all changes since then";
-  return `, ${shortDuration(ageMs)} old. Lost: ${describeLostChanges(claim ?? { copies: [] }, ageMs)}`;
+  return `, ${formatDuration(ageMs)} old. Lost: ${describeLostChanges(claim ?? { copies: [] }, ageMs)}`;
 }
 
 /** All repositories were read, and no backup has the whole data. */
@@ -141,7 +141,7 @@ export async function prepareFromBackup(
   const ageMs = Math.max(0, session.io.nowMs() - backup.timeMs);
   const { newerData } = await prepareRestore(session, choice, flags).catch((cause: unknown) => {
     const remedy = cause instanceof PinnedPodError ? `, or replace ${cause.board} and run this again` : "";
-    const found = `the backup ${backup.id} has its data, ${shortDuration(ageMs)} old`;
+    const found = `the backup ${backup.id} has its data, ${formatDuration(ageMs)} old`;
     throw new UsageError(`${found}, but ${messageOf(cause)}${remedy}`, { cause });
   });
   const loss = describeLoss(findOverview(context.overview, first), ageMs);

@@ -8,7 +8,6 @@ import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodFinished } from "#api/kinds/pod-state.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { claimsOfPod } from "#api/pod-claims.ts";
-import { shortDuration } from "#api/printing.ts";
 import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
 import {
   askEveryMs,
@@ -27,6 +26,7 @@ import { joinClaimNames } from "#capabilities/volumes/contract/claim-siblings.ts
 import { writableHostPaths } from "#capabilities/volumes/contract/host-paths.ts";
 import type { RecoveryChoice } from "#capabilities/volumes/contract/volume-additions.ts";
 import { readOverview } from "#capabilities/volumes/contract/volume-requests.ts";
+import { formatDuration } from "#lib/duration-text.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { Lazy } from "#lib/lazy.ts";
 import { toOneLine } from "#lib/one-line.ts";
@@ -161,10 +161,10 @@ async function chooseSource(
       : { ...copies, warnings: [...copies.warnings, `not from a backup: ${backup.why}`] };
   }
   if (typeof copies === "string") return { ...backup, text: `${backup.text}. Not from copies, because ${copies}` };
-  const backupAge = shortDuration(backup.ageMs ?? 0);
+  const backupAge = formatDuration(backup.ageMs ?? 0);
   if (copies.ageMs === undefined || copies.ageMs <= (backup.ageMs ?? 0))
     return { ...copies, text: `${copies.text}. The last backup is ${backupAge} old` };
-  return { ...backup, text: `${backup.text}. The copies are older (${shortDuration(copies.ageMs)})` };
+  return { ...backup, text: `${backup.text}. The copies are older (${formatDuration(copies.ageMs)})` };
 }
 
 function nameWithClaims({ title, claims }: LostApplication): string {

@@ -6,7 +6,7 @@ const ChartsCard = onDemand(() => import("./charts-card.tsx").then((code) => cod
 
 export const chartsDashboard: DashboardExtension = {
   sections: {
-    boardCharts: ({ node }) => <ChartsCard key={node} subject={{ board: node }} />,
+    boardCharts: ({ node }) => <ChartsCard subject={{ board: node }} />,
     applicationCharts: ({ application: { key, namespace, type, name, workloads } }) =>
       // The runs of a CronJob share the charts on its page.
       workloads[0]?.owner === undefined ? <ChartsCard key={key} subject={{ namespace, type, name }} /> : null,

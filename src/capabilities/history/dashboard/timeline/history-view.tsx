@@ -32,7 +32,7 @@ export function HistoryView({ path }: { readonly path: readonly string[] }) {
     );
   return (
     <Page title={`History of ${name}`} back={{ to: { view: "added", name: "history" }, label: "The whole history" }}>
-      <Entries key={path.join("/")} subject={subject} firstDays="90" />
+      <Entries subject={subject} firstDays="90" />
     </Page>
   );
 }

@@ -1,3 +1,4 @@
+import { compareNames } from "#lib/by-name.ts";
 import { dataEntries, type Entry, resolveValues, variantPriority } from "./resolve.ts";
 import { type Board, selectsBoard, type Values, variantSelection, variantSelectorText } from "./variant.ts";
 import { findVariantFaults, type VariantFault } from "./variant-faults.ts";
@@ -44,10 +45,9 @@ export function valuesStoredIn(object: Values): readonly ShownValue[] {
 }
 
 export function sortLeastSpecificFirst(variants: readonly Values[]): readonly Values[] {
-  const names = new Intl.Collator("en", { numeric: true });
   return variants.toSorted(
     (one, other) =>
-      variantPriority(one) - variantPriority(other) || names.compare(one.metadata.name, other.metadata.name),
+      variantPriority(one) - variantPriority(other) || compareNames(one.metadata.name, other.metadata.name),
   );
 }
 

@@ -157,7 +157,7 @@ function explainRevision(workload: PlainObject, node: Node, { status }: Running)
 export function describeLags(lags: readonly Lag[]): readonly string[] {
   const subjectOf = ({ wanted, running, why }: Lag) => `the change of ${(wanted ?? running)?.name} ${why}`;
   return Array.from(Map.groupBy(lags, subjectOf), ([subject, own]) => {
-    const boards = formatBoardNames([...new Set(own.map(({ board }) => board))].sort());
+    const boards = formatBoardNames([...new Set(own.map(({ board }) => board))]);
     return `On ${boards}, ${subject.replace(/\.$/, "")}.`;
   });
 }

@@ -1,4 +1,5 @@
 /** The rows of a table of values: one for each name and each choice of boards. Pure. */
+import { compareNames } from "#lib/by-name.ts";
 import {
   describeSelectedBoards,
   type Family,
@@ -53,5 +54,5 @@ export function buildValueRow({ base }: Family, { key, text, from }: ShownValue)
 
 /** Sorts by name. The rows of one name keep their order. */
 export function sortRows(rows: readonly ValueRow[]): readonly ValueRow[] {
-  return rows.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
+  return rows.toSorted((one, other) => compareNames(one.name, other.name));
 }

@@ -1,10 +1,10 @@
 /** Sorts the boards of a rollout into sections by stage, and within them into groups with the same reason. Pure. */
 import type { TileGroup, TileSection } from "#dashboard/parts/tile-groups.tsx";
-import { compareNames } from "#dashboard/state/by-name.ts";
 import type { PodState, WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { formatAge } from "#dashboard/state/format-values.ts";
 import { podTone } from "#dashboard/state/pod-health.ts";
 import type { Tone } from "#dashboard/state/tone.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { isOfVersion } from "#protocol/telemetry/describe-versions.ts";
 import type { BoardProgress, RunningVersion } from "#protocol/telemetry/workload-telemetry.ts";
 
@@ -74,9 +74,13 @@ export function arrangeBoards(
         : each.revision === revisionOn.get(node),
     );
   const boards = workload.boards ?? deriveProgress(podsOn, findVersion);
+  const isUndone = workload.outcome?.result === "Undone" || workload.outcome?.result === "Undoing";
   const section = (heading: string, members: readonly BoardProgress[]): Section => ({
     heading,
-    groups: groupBoards(members, findVersion, nowMs),
+    // After a rollback, "done" would sound as if the update had worked there.
+    groups: groupBoards(members, findVersion, nowMs).map((group) =>
+      isUndone && group.state === "done" ? { ...group, state: "on the earlier version" } : group,
+    ),
   });
   const isTroubled = (board: BoardProgress) => troubles.includes(findState(board));
   const others = boards.filter((board) => !isTroubled(board));

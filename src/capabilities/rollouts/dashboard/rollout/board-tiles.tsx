@@ -3,7 +3,7 @@ import { TileSections } from "#dashboard/parts/tile-groups.tsx";
 import { hrefOf } from "#dashboard/routes.ts";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { isRollingOut, ownedPods } from "#dashboard/state/workload-progress.ts";
-import { now, podsByName } from "#dashboard/store.ts";
+import { awayBoards, now, podsByName } from "#dashboard/store.ts";
 import { describeCount } from "#protocol/telemetry/describe-versions.ts";
 import { arrangeBoards, markVersions, type Tile } from "./arrange-boards.ts";
 
@@ -35,7 +35,7 @@ export function BoardTiles({ workload, stageNames }: BoardTilesProps) {
 function linkToBoard({ node, version }: Tile) {
   return (
     <a
-      class={`version-${version?.colour ?? "none"}`}
+      class={`version-${version?.colour ?? "none"}${awayBoards.value.has(node) ? " is-away" : ""}`}
       href={hrefOf({ view: "board", node })}
       title={`${node} runs ${version?.name ?? "no version"}`}
     >

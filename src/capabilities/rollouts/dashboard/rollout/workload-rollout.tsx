@@ -87,6 +87,7 @@ function Revision({ workload: { revision, outcome } }: { readonly workload: Work
     <p class="revision">
       <strong>
         {isRestored ? "Back to revision" : "Revision"} {revision.number}
+        {revision.description && ":"}
       </strong>{" "}
       {revision.description}{" "}
       {!isRestored && revision.changed.length > 0 && <span class="quiet">changed {revision.changed.join(", ")}</span>}

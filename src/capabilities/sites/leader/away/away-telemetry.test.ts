@@ -247,3 +247,11 @@ it("waits for the site's own time, also with the problems of its copies, backups
   await pass(60);
   expect(summarize()).toContain("copy.default.data");
 });
+
+it("lists a site's boards in their natural order", async () => {
+  const { client, pass, telemetry } = await openFleet();
+  const metadata = { name: "b10", labels: { "bramble.io/site": "barn" } };
+  await client.create(nodeResource, { ...makeNode("b10"), metadata });
+  await pass(2);
+  expect(telemetry.overview(undefined).sites?.[0]?.boards.map(({ name }) => name)).toEqual(["b2", "b3", "b10"]);
+});

@@ -5,6 +5,7 @@ import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { isPodFinished } from "#api/kinds/pod-state.ts";
 import { formatTime } from "#api/meta/time.ts";
+import { compareNames } from "#lib/by-name.ts";
 import type { SiteApplication, SiteOverview } from "#protocol/telemetry/site-overview.ts";
 import type { FleetView } from "#telemetry/topics/fleet-view.ts";
 import { type Application, isOwnApplication } from "#telemetry/verdicts/application.ts";
@@ -20,7 +21,7 @@ export interface SiteSources {
 
 export function describeSite(site: Site<Node>, { absences }: SitesPlan, sources: SiteSources): SiteOverview {
   const { view, applications, findStandby } = sources;
-  const names = site.boards.map(({ metadata }) => metadata.name);
+  const names = site.boards.map(({ metadata }) => metadata.name).sort(compareNames);
   const voters = view.voters.filter(({ role }) => role === "voter").map(({ node }) => node);
   const absence = absences.get(names[0] ?? "");
   const isHere = (pod: Pod) => names.includes(pod.spec.nodeName ?? "") && !isPodFinished(pod);
@@ -37,7 +38,7 @@ export function describeSite(site: Site<Node>, { absences }: SitesPlan, sources:
     })),
     applications: applications.filter(isOwnApplication).flatMap(({ namespace, resource, name, pods: all }) => {
       const pods = all.filter(isHere);
-      const boards = Array.from(new Set(pods.map(({ spec }) => spec.nodeName ?? ""))).sort();
+      const boards = Array.from(new Set(pods.map(({ spec }) => spec.nodeName ?? ""))).sort(compareNames);
       if (boards.length === 0) return [];
       return { namespace, resource, name, boards, ...describeFailover(boards, pods.map(findStandby)) };
     }),
@@ -67,5 +68,5 @@ function isUnseenStandby(order: Standby | undefined): boolean {
 }
 
 function formatAlternatives(boards: readonly string[]): string {
-  return Array.from(new Set(boards)).sort().join(" or ");
+  return Array.from(new Set(boards)).sort(compareNames).join(" or ");
 }

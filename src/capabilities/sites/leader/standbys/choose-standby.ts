@@ -82,5 +82,5 @@ function listPossibleBoards(facts: ChoiceFacts): readonly Node[] | Problem {
 }
 
 function formatNodeNames(nodes: readonly Node[]): string {
-  return formatBoardNames(nodes.map(({ metadata }) => metadata.name).sort());
+  return formatBoardNames(nodes.map(({ metadata }) => metadata.name));
 }

@@ -28,6 +28,7 @@ import { controllerReference, podFromTemplate } from "#controllers/pod-from-temp
 import { writesMax } from "#controllers/pod-writer.ts";
 import { buildStatefulPod, ordinalOf } from "#controllers/stateful-set/identity.ts";
 import { type SuccessorChecks, successorRecheckMs } from "#controllers/successors.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { epochMs } from "#lib/dates.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import { sameJson } from "#lib/same-json.ts";
@@ -127,9 +128,7 @@ export function valuesRestartController(
       lacksAddedVariable(values, workload, pod) ? { ...valuesOf(pod), digest: "added" } : valuesOf(pod);
     const plan = planValuesRestart({
       rules,
-      pods: own.pods.toSorted(
-        (one, other) => direction * restartSortKey(one).localeCompare(restartSortKey(other), "en", { numeric: true }),
-      ),
+      pods: own.pods.toSorted((one, other) => direction * compareNames(restartSortKey(one), restartSortKey(other))),
       released: own.released,
       valuesOf: wantedValuesOf,
       digestAtStart: (pod) =>

@@ -1,4 +1,4 @@
-/** Shows the times of backups in the browser's time zone and language. */
+/** Shows times in the browser's time zone and language. */
 
 export function formatLocalTime(timeMs: number): string {
   return new Date(timeMs).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
