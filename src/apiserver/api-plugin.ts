@@ -36,8 +36,8 @@ export interface ApiPlugin {
   readonly shareRoutes?: readonly ShareRoute[];
   /** Paths that every user may GET. Each returns, as JSON, only what the user's roles allow. Throws `ApiError`. */
   readonly filteredRoutes?: Readonly<Record<string, (request: FilteredRequest) => Promise<unknown>>>;
-  /** Called after this server has stored a request's change of an object; never for a dry run. It must be quick. */
-  onWritten?(write: ObjectWrite): void;
+  /** Called after this server has stored a request's change of an object; never for a dry run. Nobody waits for it. */
+  onWritten?(write: ObjectWrite): void | Promise<void>;
   onStreamedChange?(change: StreamedChange): void;
 }
 

@@ -247,3 +247,15 @@ it("binds a pod once", async () => {
   expect(body.spec.nodeName).toBe("b1");
   expect(body.status.conditions).toMatchObject([{ type: "PodScheduled", observedGeneration: 1, status: "True" }]);
 });
+
+it("outlives a plugin that fails some time after a write", async () => {
+  const onWritten = () => Promise.reject(new Error("a bug"));
+  const test = await TestApi.open(1, undefined, undefined, { addPlugins: () => [{ onWritten }] });
+  const unhandled: unknown[] = [];
+  const note = (error: unknown) => unhandled.push(error);
+  process.on("unhandledRejection", note);
+  const { status } = await test.send("POST", "/api/v1/namespaces/default/configmaps", { metadata: { name: "env" } });
+  await new Promise(setImmediate);
+  process.off("unhandledRejection", note);
+  expect([status, unhandled]).toEqual([201, []]);
+});

@@ -172,12 +172,11 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const tellPlugins =
     (isInProcess: boolean): WriteListener =>
     (write) => {
-      try {
-        for (const plugin of writeListeners) plugin.onWritten?.({ ...write, isInProcess });
-      } catch (error) {
-        // The write is stored, so its client must not hear of a failure.
-        log.error("a plugin has failed after a write", { err: error });
-      }
+      // The write is stored, so its client must not hear of a failure.
+      for (const plugin of writeListeners)
+        Promise.try(() => plugin.onWritten?.({ ...write, isInProcess })).catch((error: unknown) =>
+          log.error("a plugin has failed after a write", { err: error }),
+        );
     };
   const server: ApiServer = {
     access,

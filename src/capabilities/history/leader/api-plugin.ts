@@ -16,7 +16,7 @@ export function historyApiPlugin(history: FleetHistory): ApiPlugin {
 export function changesApiPlugin(history: FleetHistory, clock: Clock): ApiPlugin {
   const changes = new ChangeRecorder(history, clock);
   return {
-    onWritten: (write) => void changes.noteWrite(write),
+    onWritten: (write) => changes.noteWrite(write),
     onStreamedChange: (change) => changes.noteStreamedChange(change),
   };
 }
