@@ -6,7 +6,7 @@ import { variantOfLabel } from "#api/rules/variant-label.ts";
 import { accessGrants, buildGrant } from "#protocol/access/account-grants.ts";
 import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
 import { HistoryFleet } from "#test/support/history/history-fleet.ts";
-import { historyPath } from "../../contract/read-history.ts";
+import { type HistoryFilter, historyPath } from "../../contract/read-history.ts";
 import { historyPrefix } from "../record/stored-entry.ts";
 
 const groups = ["system:masters"];
@@ -40,9 +40,14 @@ async function openFleet() {
   async function told() {
     await fleet.pass(12);
     const { entries } = await fleet.read({ since: { seconds: 200_000 } });
-    return entries.filter(({ type }) => type !== "problem").map(({ title, detail }) => `${title} | ${detail ?? ""}`);
+    const others = entries.filter(({ type }) => type !== "problem" && type !== "absence");
+    return others.map(({ title, detail }) => `${title} | ${detail ?? ""}`);
   }
-  return { fleet, send, told };
+  const addBoard = (name: string) =>
+    send({ method: "POST", path: "/api/v1/nodes", body: { metadata: { name } } }, { user: "x", groups }, true);
+  const readChanges = async (filter: HistoryFilter) =>
+    (await fleet.read(filter)).entries.filter(({ type }) => type === "change");
+  return { fleet, send, told, addBoard, readChanges };
 }
 
 it("tells of one apply in one entry, with images and names but no values", async () => {
@@ -187,7 +192,7 @@ it("ignores dry runs, statuses and controllers, except for an update and its und
 it("does not take another group's kind Node for a board", async () => {
   const { fleet, told } = await openFleet();
   const before = { apiVersion: "longhorn.io/v1", kind: "Node", metadata: { namespace: "default", name: "shed" } };
-  fleet.run.api.plugins[1]?.onWritten?.({
+  await fleet.run.api.plugins[1]?.onWritten?.({
     resource: { ...nodeResource, group: "longhorn.io" },
     subresource: undefined,
     identity: anna,
@@ -281,7 +286,8 @@ it("tells of a Project's revision, of its pause and of its undo in one entry eac
 });
 
 it("tells of pins and unpins with their revisions, also in the boards' histories", async () => {
-  const { fleet, send, told } = await openFleet();
+  const { send, told, addBoard, readChanges } = await openFleet();
+  await addBoard("b1");
   const path = "/apis/apps/v1/namespaces/default/daemonsets";
   const { metadata, spec } = buildDeployment("wiki");
   const { body } = await send({ method: "POST", path, body: { metadata, spec } });
@@ -310,11 +316,28 @@ it("tells of pins and unpins with their revisions, also in the boards' histories
     "anna changed default/wiki | wiki: b1 unpinned",
     "anna changed default/wiki | wiki: b2 unpinned",
   ]);
-  expect((await fleet.read({ board: "b1" })).entries).toHaveLength(2);
+  expect(await readChanges({ board: "b1" })).toHaveLength(2);
+});
+
+it("keeps only the fleet's boards of those that a user names, and no pin that pins nothing", async () => {
+  const { send, told, addBoard, readChanges } = await openFleet();
+  await addBoard("b1");
+  const names = Array.from({ length: 2_000 }, (_, index) => `b${index}`);
+  const annotations = { "bramble.io/nodes": `kubernetes.io/hostname in (${names.join()})` };
+  const metadata = { name: "env-all", labels: { [variantOfLabel]: "env" }, annotations };
+  await send({ method: "POST", path: `${core}/configmaps`, body: { metadata, data: { MODE: "off" } } });
+  await send({ method: "POST", path: `${core}/serviceaccounts`, body: { metadata: { name: "till" } } });
+  await told();
+  const pins = JSON.stringify([{ boards: ["b1"], version: "a", since: "2027-05-01T20:00:00Z" }]);
+  const body = { metadata: { annotations: { "bramble.io/pinned-boards": pins } } };
+  await send({ method: "PATCH", path: `${core}/serviceaccounts/till`, body });
+  expect((await told()).join()).not.toContain("b1 pinned");
+  expect((await readChanges({ board: "b1" })).map(({ boards }) => boards)).toEqual([["b1"]]);
 });
 
 it("shows old and new values only to those who may list Secrets, and a Secret's values to nobody", async () => {
-  const { fleet, send, told } = await openFleet();
+  const { fleet, send, told, addBoard, readChanges } = await openFleet();
+  await addBoard("b1");
   const asFleet = (path: string, body: object) => send({ method: "POST", path, body }, { user: "x", groups }, true);
   const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
   const rules = [{ apiGroups: [""], resources: ["events", "configmaps"], verbs: ["list"] }];
@@ -350,5 +373,5 @@ it("shows old and new values only to those who may list Secrets, and a Secret's 
   expect(fleet.payloads.join()).toContain("MODE");
   const { items } = await fleet.store.reader.range({ prefix: historyPrefix });
   expect(JSON.stringify(items)).not.toMatch(new RegExp(`horse|battery|${btoa("horse")}|${btoa("battery")}`));
-  expect((await fleet.read({ board: "b1" })).entries).toHaveLength(1);
+  expect(await readChanges({ board: "b1" })).toHaveLength(1);
 });

@@ -44,7 +44,7 @@ const differencesMax = 12;
 export function describeWrite(
   { resource, subresource, before, after }: ObjectWrite,
   author: Author,
-  { revisions = [], base }: RelatedObjects,
+  { revisions = [], base, boards }: RelatedObjects,
 ): ObjectChange | undefined {
   const object = after ?? before;
   if (object === undefined || !recordedSubresources.includes(subresource) || isBookkeeping(object)) return undefined;
@@ -82,7 +82,7 @@ export function describeWrite(
     isProject: isProject(object),
     differences: differences.slice(0, differencesMax),
     fullDifferences: ofBoards.fullDifferences && [...ofBoards.fullDifferences, ...others].slice(0, differencesMax),
-    boards: ofBoards.boards,
+    boards: ofBoards.boards.filter((board) => boards?.has(board)),
   };
 }
 

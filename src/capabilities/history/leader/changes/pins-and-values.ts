@@ -9,6 +9,7 @@ import { findRevisionOfVersion } from "#capabilities/rollouts/contract/pins/choo
 import { dataEntries } from "#capabilities/rollouts/contract/values/resolve.ts";
 import { variantSelection, variantSelectorText } from "#capabilities/rollouts/contract/values/variant.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
+import { isProject } from "./differences.ts";
 
 interface BoardChanges {
   readonly differences: readonly string[];
@@ -25,6 +26,8 @@ export function describePins(
   after: ApiObject,
   revisions: readonly WorkloadRevision[],
 ): BoardChanges {
+  // On other kinds, the annotation pins nothing.
+  if (after.kind !== "DaemonSet" && !isProject(after)) return { differences: [], boards: [] };
   const old = readBoardPins(before);
   const next = readBoardPins(after);
   const boards = [...new Set([...next.keys(), ...old.keys()])].filter(

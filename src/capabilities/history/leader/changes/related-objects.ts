@@ -1,6 +1,7 @@
 /** Reads the stored objects without which a write cannot be put into a person's words. */
 
 import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
 import { revisionsOf, type WorkloadRevision } from "#api/rules/workload-revisions.ts";
@@ -16,6 +17,8 @@ export interface RelatedObjects {
   readonly revisions?: readonly WorkloadRevision[];
   /** Of a variant, which does not name its application itself. */
   readonly base?: ApiObject | undefined;
+  /** Of both: the fleet's boards. Users may write any number of other names, which no entry must keep. */
+  readonly boards?: ReadonlySet<string>;
 }
 
 export async function readRelatedObjects(
@@ -28,11 +31,17 @@ export async function readRelatedObjects(
   const name = isValues(object) ? variantBaseName(object) : undefined;
   if (name !== undefined) {
     const stored = await reader.get(objectKey(resource, { namespace, name }));
-    return { base: stored && decodeObject(stored.value, stored.modRevision) };
+    return { base: stored && decodeObject(stored.value, stored.modRevision), boards: await readBoardNames(reader) };
   }
-  const pins = after?.metadata.annotations?.[pinnedBoards.key];
-  if (pins === undefined || pins === before?.metadata.annotations?.[pinnedBoards.key]) return {};
+  const [old, pins] = [before, after].map((each) => each?.metadata.annotations?.[pinnedBoards.key]);
+  if (pins === old) return {};
   const { items } = await reader.range({ prefix: collectionPrefix(controllerRevisionResource, namespace) });
   const stored = items.map(({ value, modRevision }) => decodeObject(value, modRevision));
-  return { revisions: revisionsOf("controllerrevisions", stored, uid) };
+  return { revisions: revisionsOf("controllerrevisions", stored, uid), boards: await readBoardNames(reader) };
+}
+
+async function readBoardNames(reader: PluginStore["reader"]): Promise<ReadonlySet<string>> {
+  const prefix = collectionPrefix(nodeResource, undefined);
+  const { items } = await reader.range({ prefix, keysOnly: true });
+  return new Set(items.map(({ key }) => key.slice(prefix.length)));
 }
