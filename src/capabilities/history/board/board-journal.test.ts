@@ -117,14 +117,14 @@ it("tells the kinds of start apart, invents none at the first, and then writes n
 
 it("tells of a power cut of many boards once", async () => {
   const { fleet, start, told } = await openSite();
-  const names = Array.from({ length: 12 }, (_, index) => `b${index + 10}`);
+  const names = Array.from({ length: 12 }, (_, index) => `b${index + 1}`);
   for (const bootId of ["a", "b"]) {
     const boards = await Promise.all(names.map((name) => start(name, bootId)));
     await Promise.all(boards.map(({ connect }) => connect()));
     await Promise.all(boards.map(({ cutPower }) => cutPower()));
   }
   expect(await told()).toEqual([
-    expect.stringMatching(/^12 boards started after a loss of power \| b10, .* and 2 more\. The power/),
+    expect.stringMatching(/^12 boards started after a loss of power \| b1, b2, .* b10 and 2 more\. The power/),
   ]);
   expect((await fleet.read({ board: "b12" })).entries).toMatchObject([{ title: "b12 started after a loss of power" }]);
 });

@@ -8,8 +8,8 @@ const count = (month: string, images: number) => ({
   month,
   bytes: { images, fleet: 1, telemetry: 0, logs: 0, pods: 0, other: 0 },
 });
-const sites = { b1: "leeds", b2: "leeds", b3: "york", b4: "york" };
-/** b3 has the stored form of earlier releases, and b4 is offline. */
+const sites = { b1: "leeds", b2: "leeds", b3: "york", b10: "york" };
+/** b3 has the stored form of earlier releases, and b10 is offline. */
 const records = new Map<string, object>([
   ["b1", { ...count("2027-01", 10), otherMonths: [count("2026-12", 100)] }],
   ["b2", { ...count("2027-01", 20), otherMonths: [count("2031-05", 7), count("2026-12", 200)] }],
@@ -35,7 +35,8 @@ async function uplink(options: string) {
 it("sums by site, and says how many boards each sum has", async () => {
   const { out, err } = await uplink("");
   expect(out).toMatch(/^leeds +2 of 2 +30 B .* 32 B\nyork +1 of 2 +30 B .* 31 B$/m);
-  expect(err).toContain("Warning: b4: ");
+  expect(out.match(/^b\d+/gm)).toEqual(["b1", "b2", "b3", "b10"]);
+  expect(err).toContain("Warning: b10: ");
 });
 
 it("has the last month, in which a board without a count is unknown, not 0", async () => {

@@ -10,6 +10,7 @@ import { formatOption, textTable } from "#cli/output.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { successBody } from "#client/reply.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { byteText } from "#lib/byte-text.ts";
 import { messageOf } from "#lib/errors.ts";
 import { inParallel } from "#lib/in-parallel.ts";
@@ -46,7 +47,7 @@ export function addUplinkCommand(program: Command, actions: CliActions, io: CliC
       await inParallel(nodes, askedAtOnce, async ({ metadata: { name: board } }) => {
         boards.push({ board, site: sites.get(board)?.name, ...(await askBoard(api, board, month)) });
       });
-      boards.sort((one, other) => one.board.localeCompare(other.board));
+      boards.sort((one, other) => compareNames(one.board, other.board));
       await io.show(describeUplinks(boards));
       for (const { board, problem } of boards)
         if (problem !== undefined) io.err(`Warning: ${board}: ${toOneLine(problem)}\n`);
@@ -89,7 +90,7 @@ function describeUplinks(boards: readonly BoardUse[]): Answer {
     boards: own.length,
     countedBoards: listCounted(own).length,
   }));
-  sites.sort((one, other) => (one.site ?? "").localeCompare(other.site ?? ""));
+  sites.sort((one, other) => compareNames(one.site ?? "", other.site ?? ""));
   const shown = figures.filter((figure) => figure !== "saved" || sum(boards, figure));
   const heads = shown.map((figure) => figure.toUpperCase());
   const cells = (some: readonly BoardUse[]) => shown.flatMap((figure) => sum(some, figure) ?? []).map(byteText);

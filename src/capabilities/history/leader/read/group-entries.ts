@@ -1,4 +1,6 @@
 /** Joins the entries of boards to which the same happened at about the same time: one cause is one entry. Pure. */
+import { formatBoardNames } from "#lib/board-names.ts";
+import { compareNames } from "#lib/by-name.ts";
 import { memoize } from "#lib/memoize.ts";
 import { describeOutage } from "../boards/plan.ts";
 import type { StoredEntry } from "../record/stored-entry.ts";
@@ -52,15 +54,14 @@ function haveOneCause(
 }
 
 function joinEntries(first: StoredEntry, all: readonly StoredEntry[]): StoredEntry {
-  const boards = all.flatMap((entry) => entry.boards ?? []).sort();
-  const more = boards.length > namesMax ? ` and ${boards.length - namesMax} more` : "";
+  const boards = all.flatMap((entry) => entry.boards ?? []).sort(compareNames);
   const bounds = all.flatMap(({ offMsMax }) => offMsMax ?? []);
   const offMsMax = bounds.length === all.length ? Math.max(...bounds) : undefined;
   const outage = bounds.length === 0 ? "" : ` ${describeOutage(offMsMax)}`;
   return {
     ...first,
     title: `${boards.length} boards ${first.shared}`,
-    detail: `${boards.slice(0, namesMax).join(", ")}${more}.${outage}`,
+    detail: `${formatBoardNames(boards, namesMax)}.${outage}`,
     boards,
     page: undefined,
   };
