@@ -140,7 +140,7 @@ it("shows the backlogs of the bridge's own boards, and warns of them at deletion
   const bridgePath = "/apis/bramble.io/v1/namespaces/team/mqttbridges/readings";
   for (const path of [bridgePath, "/api/v1/namespaces/team", "/api/v1/nodes/b2"])
     expect(await listWarnings(path)).toEqual([
-      expect.stringMatching(/has a backlog on b2: at least 12 unsent messages \(counted \w+ ago\)/),
+      expect.stringMatching(/has a backlog on b2: at least 12 unsent messages \(counted \d+ \w+ ago\)/),
     ]);
   expect(await listWarnings("/api/v1/namespaces/shop")).toEqual([]);
 

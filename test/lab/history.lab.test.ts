@@ -72,6 +72,8 @@ describe("a night with four faults", { tags: "long", timeout: 480_000 }, () => {
     await user.kubectl("patch deployment pump --type=json -p", JSON.stringify(withoutCommand));
     for (const title of [failedBackup, crash, absence]) await waitForEntry(title, "over");
 
+    // A boot just after a board's return would be taken for the end of its own outage.
+    await pause(quietMs);
     for (const board of boards) await lab.kill(board);
     for (const board of boards) await lab.start(board);
     await waitForEntry(powerCut, "over");

@@ -97,7 +97,7 @@ it("a revision that changes two services and renames a third ends whole on all o
   await waitForPhase("Complete");
   const status = await shops.user.bramble("rollout status app/shop");
   expect(status).toMatch(/b3 +1 +waiting .*till.*not now/);
-  for (const boards of ["pinned: b2", "busy: b3", "offline: b10, b4, b7"])
+  for (const boards of ["pinned: b2", "busy: b3", "offline: b4, b7, b10"])
     expect(status.trim().split("\n").at(-1)).toContain(boards);
   await expectServices((board) => (leftBehind.includes(board) ? first : second));
   expect(await shops.listStarts(leftBehind)).toEqual(starts);
