@@ -165,6 +165,17 @@ describe("planDaemonSet", () => {
       remove: [],
     },
     {
+      story: "stops when a board vanished before its new pod had been Ready for minReadySeconds",
+      set: makeDaemonSet("hello", {
+        spec: { minReadySeconds: 40 },
+        status: { boards: { changing: [{ name: "b1" }] } },
+      }),
+      nodes: [makeNode("b1", away), b2],
+      pods: [podOn(set, "b1", "new", "vanished"), podOn(set, "b2", "old", "ready")],
+      create: [],
+      remove: [],
+    },
+    {
       story: "goes on when a board vanished after its update",
       nodes: [makeNode("b1", away), b2, b3],
       pods: [podOn(set, "b1", "new", "vanished"), podOn(set, "b2", "old", "ready"), podOn(set, "b3", "old", "ready")],

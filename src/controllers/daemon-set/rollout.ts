@@ -62,7 +62,12 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
   const wanted = boards.filter((board) => board.placement === "run");
   const isBetweenPods = (board: BoardView) =>
     board.away && rules.isChanging(board) && board.live.every(({ spec }) => spec.nodeName === undefined);
-  const vanished = wanted.filter((board) => (board.vanishedDuringUpdate && !wasBroken(board)) || isBetweenPods(board));
+  // Its new pod was Ready, but not yet for `minReadySeconds`.
+  const isUnproven = (board: BoardView) =>
+    board.away && rules.isChanging(board) && board.updated !== undefined && (set.spec.minReadySeconds ?? 0) > 0;
+  const vanished = wanted.filter(
+    (board) => (board.vanishedDuringUpdate && !wasBroken(board)) || isBetweenPods(board) || isUnproven(board),
+  );
   const timeoutMs = rolloutTimeoutMs(vanished.length);
   const nothing = {
     turns: [],

@@ -57,7 +57,8 @@ export class CopyObserver {
     this.#doubtful.delete(service.name);
     if (last !== undefined && describeRun(last) === describeRun(run))
       this.#fail("needless restart", `${this.#board.name} restarts ${describeRun(run)}, which has not changed`);
-    if (service.role !== "till" || isInTrouble || this.#doubtsValue || values.own === this.#ownValues.at(-1)) return;
+    const mayGoBack = isInTrouble || this.#doubtsValue || this.valueDoubts > 1;
+    if (service.role !== "till" || mayGoBack || values.own === this.#ownValues.at(-1)) return;
     if (this.#ownValues.includes(values.own))
       this.#fail("value dropped", `${this.#board.name} starts ${describeRun(run)}, and so loses its own value`);
     this.#ownValues.push(values.own);

@@ -8,6 +8,8 @@ export interface BoardAtEnd {
   /** It is dead, cut off for good, or away for weeks. */
   readonly isGone: boolean;
   readonly isBusy: boolean;
+  /** It has replaced a board, and so has no past that tells its own trouble from a release's. */
+  readonly isNew: boolean;
   readonly pin: Release | undefined;
   readonly hasWorked: boolean;
   readonly isDownByHand: boolean;
@@ -47,14 +49,15 @@ export function judgeBoards(end: End): Violation | undefined {
         message: `the good release ${release.number} does not run on ${listNames(behind)}`,
       };
   }
+  // A release can pass while the few boards on which it fails are away. It is not undone after that.
+  const passed = listPassed(end);
+  const mayFail = ({ name }: BoardPlan) => passed.some(({ only }) => only?.includes(name));
   if (isGood || goesBack(settings)) {
-    // A release can pass while the few boards on which it fails are away. It is not undone after that.
-    const passed = listPassed(end);
-    const mayFail = ({ name }: BoardPlan) => passed.some(({ only }) => only?.includes(name));
     // A pod that a person deletes is made again from the template, which this board may be unable to run.
     const down = present
       .filter(({ plan, hasWorked, serving }) => hasWorked && serving.length === 0 && !mayFail(plan))
-      .filter(({ plan, isDownByHand }) => !isDownByHand || canRun(lastGood, plan));
+      .filter(({ plan, isDownByHand }) => !isDownByHand || canRun(lastGood, plan))
+      .filter(({ isNew }) => !isNew || isGood || rollout?.needsAttention !== true);
     if (down.length > 0) return { harm: "down", message: `the application stays down on ${listNames(down)}` };
   }
   const hasEnded = rollout?.phase === "Complete" || rollout?.phase === "Undone";
@@ -63,6 +66,7 @@ export function judgeBoards(end: End): Violation | undefined {
   const getsGroupValue = (board: BoardAtEnd) =>
     hasEnded &&
     !isHeldByFailure &&
+    !mayFail(board.plan) &&
     !end.isInterrupted &&
     (isGood || goesBack(settings)) &&
     end.applied.every((each) => canTake(board, { ...each, flaw: undefined }));

@@ -296,6 +296,7 @@ class Performance {
       plan,
       isGone: this.#dead.has(name) || this.#spells.get(name)?.type === "leaves" || (staysCutOff && engine.cutsLink),
       isBusy: this.#spells.get(name)?.type === "stays busy",
+      isNew: this.#replaced.has(name),
       pin: this.#pins.get(name),
       hasWorked: this.#observer.hasWorked(name),
       isDownByHand: this.#observer.isDownByHand(name),

@@ -27,7 +27,10 @@ export function projectView(group: ProjectGroup, set: DaemonSet, nodes: Readonly
       const excused = changed.filter(
         (name) => broken.get(member.name)?.includes(name) && group.findService(version, name),
       );
-      if (excused.length < changed.length) return excused.length === 0 ? member : { ...member, isImpaired: true };
+      // A board that has joined during the rollout is no excuse for a service that has never worked anywhere.
+      const isUntested = excused.some((name) => group.findService(good, name) === undefined);
+      if (excused.length < changed.length && !isUntested)
+        return excused.length === 0 ? member : { ...member, isImpaired: true };
       // This board can only show that the version repairs a service, so that one must count.
       whole ??= viewWith().membersFor(version, good);
       return { ...(whole.find(({ name }) => name === member.name) ?? member), wasBroken: true };
