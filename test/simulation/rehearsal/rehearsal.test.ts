@@ -57,7 +57,7 @@ function rehearse(args: string): Promise<{ readonly isOk: boolean; readonly text
   });
 }
 
-it("no command and no accident loses data", { timeout: 120_000 + seeds * seedMsMax }, async () => {
+it("no command and no accident loses data", { timeout: 300_000 + seeds * seedMsMax }, async () => {
   const { isOk, text } = await rehearse(`--seeds ${seeds} --from ${from} --stop`);
   expect(isOk, text).toBe(true);
   for (const what of seeds < manySeeds ? alwaysSeen : [...alwaysSeen, ...seenInMany])

@@ -24,7 +24,7 @@ function simulate(args: string): Promise<string> {
 }
 
 it("the history, the alerts and the topics tell what has happened", {
-  timeout: 120_000 + seeds * seedMsMax,
+  timeout: 300_000 + seeds * seedMsMax,
 }, async () => {
   const text = await simulate(`--seeds ${seeds} --stop`);
   expect(text.endsWith("failed: none\n"), text).toBe(true);

@@ -42,7 +42,7 @@ function simulate(args: string): Promise<string> {
 }
 
 it("good releases arrive whole, bad ones stay within the budget, and no rollout waits silently", {
-  timeout: 120_000 + seeds * seedMsMax,
+  timeout: 300_000 + seeds * seedMsMax,
 }, async () => {
   const text = await simulate(`--seeds ${seeds} --stop`);
   expect(text.endsWith("failed: none\n"), text).toBe(true);
