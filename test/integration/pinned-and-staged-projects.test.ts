@@ -100,7 +100,7 @@ it("shows one table and one number, and approves all services at once", async ()
     "Boards run revision 1 on 3 (offline: b4), revision 2 on 1",
     "The stage rest waits for `bramble rollout approve`.",
     'service "report" successfully rolled out',
-    'Waiting for application "shop" rollout to finish: 2 out of 3 boards have been updated...',
+    'Waiting for application "shop" rollout to finish: 1 out of 2 boards have been updated...',
     "",
   ]);
   expect(await run("compose -p shop ps till")).toMatch(/BOARD REVISION PORTS.* b1 2\n/s);

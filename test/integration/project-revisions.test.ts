@@ -9,6 +9,8 @@ import type { ApiRequest, ApiTransport } from "#api/exchange.ts";
 import { podIsolation } from "#api/rules/network-policy/pod-isolation.ts";
 import { listOwnSiblingGroups, readOwnCopies } from "#capabilities/compose/contract/siblings.ts";
 import { describeCommit } from "#capabilities/compose/linux/describe-commit.ts";
+import { createProjectReader } from "#capabilities/rollouts/contract/history/project-reader.ts";
+import { createSender } from "#client/reply.ts";
 import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
 import { aService } from "#test/support/capabilities/names/board/services.ts";
 import { ProjectFleet } from "#test/support/capabilities/rollouts/leader/projects/project-fleet.ts";
@@ -442,6 +444,72 @@ it("returns files, values and templates to a revision, under its number, also af
   expect((await bramble("rollout undo app/shop --to-revision 9")).err).toContain("choose among 1, 2, 3, 4");
   expect((await bramble("rollout undo app/shop")).err).toContain("has no earlier version");
   expect(await up({ db: "v1", till: till("v1", 1) })).toBe("shop stays at revision 1\n");
+});
+
+it("lists the ports of each board's own revision", async () => {
+  const withPorts = (image: string, port: number) => ({
+    api: { image, ports: [`${port + 10}:${port}`], labels: { "bramble.io/network": "fleet" } },
+    till: { image, ports: [`${port}:80`] },
+  });
+  await up(withPorts("v1", 8090));
+  await settles("api=v1 till=v1");
+  await run("rollout pin app/shop --board b2");
+  await up(withPorts("v2", 8091));
+  await settles("api=v2 till=v2", "api=v1 till=v1");
+  const rows = (await run("compose -p shop ps --format json")).trim().split("\n");
+  const listPorts = (board: string) =>
+    rows.map((row): Loose => JSON.parse(row)).flatMap(({ Board, Ports }) => (Board === board ? Ports : []));
+  expect(listPorts("b1")).toEqual(["8101->8091/tcp", "8091->80/tcp"]);
+  expect(listPorts("b2")).toEqual(["8100->8090/tcp", "8090->80/tcp"]);
+});
+
+it("keeps a revision's changed values in the history when the fleet returns to it", async () => {
+  const till = (image: string, A: number, B: number) => ({ till: { image, environment: { A, B } } });
+  await up(till("v1", 1, 1));
+  await settles("till=v1");
+  await up(till("v2", 2, 1));
+  await settles("till=v2");
+  await up(till("unready", 2, 2));
+  await until("it is undone", async () => (await readNumber()) === 2);
+  await settles("till=v2");
+  const { revisions } = JSON.parse((await bramble("rollout history app/shop -o json")).out);
+  expect(revisions.slice(1).map(({ changes }: Loose) => changes)).toEqual([
+    ["till: image v1 -> v2, values secret/till-environment: A"],
+    ["till: image v2 -> unready, values secret/till-environment: B"],
+  ]);
+});
+
+it("does not take the fleet's undo for an interrupted apply", async () => {
+  await up({ db: "v1", till: "v1" });
+  await settles("db=v1 till=v1");
+  await up({ db: "v2", till: "unready" });
+  const failed = await get("project shop");
+  await until("it is undone", async () => (await readNumber()) === 1);
+  // A command has read the Project just before the undo, and reads the services after it.
+  const send = createSender(fleet.small.test.api.asTransport(administrator));
+  const view = await createProjectReader(send)(failed);
+  expect([view.isPending, view.unapplied]).toEqual([true, []]);
+});
+
+it("tells of an undo by services, and not by all their objects", async () => {
+  await up({ menu: { image: "v1", command: ["sh", "-c", "serve menu"] }, till: "v1" });
+  await settles("menu=v1 till=v1");
+  await up({ prices: "v1", till: "v1" });
+  await settles("prices=v1 till=v1");
+  await until("menu is deleted", async () => !(await listNames("daemonsets")).includes("menu"));
+  expect((await bramble("rollout pin app/shop --board b1 --revision 1")).err).toBe(
+    "bramble: nothing was pinned: revision 1 cannot run, because its service menu is gone: choose another\n",
+  );
+  const { out, err } = await bramble("rollout undo app/shop");
+  expect(out.split("\n")).toEqual([
+    "menu is created again",
+    "prices is removed",
+    "Also restored: Service till-address, NetworkPolicy till-networks",
+    "The Compose file returns to its earlier version",
+    "application/shop rolled back to revision 1",
+    "",
+  ]);
+  expect(err.match(/value of \w+/g)).toEqual(["value of command"]);
 });
 
 it("deletes a revision's files with the last revision that names them", async () => {

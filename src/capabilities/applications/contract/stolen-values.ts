@@ -1,9 +1,11 @@
 /** Keeps an undo from bringing back, unnoticed, a password that was replaced because it had leaked. */
+
 import { z } from "zod";
 import { secretResource } from "#api/kinds/secret.ts";
 import { base64OfText } from "#api/meta/base64.ts";
 import { findPodTemplate } from "#api/rules/applications/object-uses.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { nameVariable } from "#api/rules/secret-scripts.ts";
 import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import { list, type RequestSession } from "#api/typed-requests.ts";
 import { type Digests, digestValues } from "#capabilities/theft/contract/holding.ts";
@@ -32,13 +34,13 @@ export async function checkRestoredValues(
   restored: readonly PlainObject[],
 ): Promise<string[]> {
   const thefts = await readStolenDigests(session, namespace);
-  return restored.flatMap((object) => {
+  const warnings = restored.flatMap((object) => {
     const { kind, metadata } = object;
     const live = objects.find((each) => each.kind === kind && each.metadata.name === metadata.name);
     const present = live === undefined ? {} : digestObject(live);
     return Object.entries(digestObject(object)).flatMap(([key, digest]) => {
       if (present[key] === digest) return [];
-      const value = `the earlier value of ${namePlainValue(key)} in the ${kind} ${metadata.name}`;
+      const value = `the earlier value of ${nameVariable(namePlainValue(key))} in the ${kind} ${metadata.name}`;
       const board = thefts?.get(digest);
       if (kind === "Secret" && board !== undefined)
         throw new UsageError(
@@ -48,6 +50,7 @@ export async function checkRestoredValues(
       return kind === "Secret" ? `This restores ${value}. Replace it again if it has leaked.` : [];
     });
   });
+  return [...new Set(warnings)];
 }
 
 /** Returns warnings for the objects of a deleted application. It gets them all the same, because its data may need them. */

@@ -106,10 +106,6 @@ async function planWrites(session: RequestSession, reader: FileReader, undo: Und
     const result = object.kind === "Job" ? live : await write(object, true);
     if (isListed(object) || (live !== undefined && hasSameContent(result, live))) continue;
     others.push(object);
-    if (object.kind !== "Device")
-      changes.push(
-        `${object.kind} ${object.metadata.name} ${live === undefined ? "is created again" : "changes back"}`,
-      );
   }
   const selector = selectLeftovers(reader.key, undo);
   const wanted = [project, ...manifests.filter((each) => !isProjectObject(each)), ...reader.objects.filter(isListed)];
@@ -120,7 +116,8 @@ async function planWrites(session: RequestSession, reader: FileReader, undo: Und
     () => {},
   );
   const removed = [...leftovers.remove, ...leftovers.retire.map(({ object }) => object)];
-  changes.push(...removed.map(({ kind, metadata }) => `${kind} ${metadata.name} is deleted`));
+  const created = manifests.filter((object) => isListed(object) && findLive(object) === undefined);
+  changes.push(...describeObjects(applied.services, others, created, removed));
   if (files !== undefined) changes.push("The Compose file returns to its earlier version");
 
   const writeProject = (spec: RevisionRecord["applied"]) => {
@@ -152,6 +149,30 @@ async function planWrites(session: RequestSession, reader: FileReader, undo: Und
     goal: revision && `revision ${revision.number}${description}`,
     run,
   };
+}
+
+/** A service that comes or goes stands for all its objects. `planServiceUndo` names those that are `created`. */
+function describeObjects(
+  services: readonly ProjectService[],
+  written: readonly PlainObject[],
+  created: readonly PlainObject[],
+  removed: readonly PlainObject[],
+): string[] {
+  const leaving = removed
+    .filter(({ kind }) => kind === "DaemonSet" || kind === "Deployment")
+    .filter(({ metadata }) => !services.some(({ name }) => name === metadata.name));
+  const whole = new Set([...created, ...leaving].map(({ metadata }) => metadata.name ?? ""));
+  const list = (heading: string, objects: readonly PlainObject[]) => {
+    const names = objects
+      .filter(({ kind, metadata }) => kind !== "Device" && !whole.has(metadata.labels?.[appNameLabel] ?? ""))
+      .map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+    return names.length === 0 ? [] : [`${heading}: ${names.join(", ")}`];
+  };
+  return [
+    ...leaving.map(({ metadata }) => `${metadata.name} is removed`),
+    ...list("Also restored", written),
+    ...list("Also deleted", removed),
+  ];
 }
 
 /** Selects the objects that may go. Those of a service whose files are unknown stay. */

@@ -1,7 +1,8 @@
 /** `bramble rollout pin` and `unpin`. */
 
+import { findCause } from "#api/api-error.ts";
 import { readObject } from "#api/requests/plain-objects.ts";
-import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
 import { type BoardChoice, chooseBoards, compareBoardNames, formatChosenBoards } from "#cli/board-choice.ts";
 import { ApiClient } from "#client/api-client.ts";
@@ -45,7 +46,8 @@ export async function pinBoards(
   if (effective.length === 0 || left.some((name) => flags.board?.includes(name)))
     throw new UsageError(`nothing was pinned, because ${absence}: choose other boards`);
   // A refusal must leave all workloads of a Helm release as they are.
-  for (const { set, changes } of effective) await writePins(quietRequest, set, changes, { isDryRun: true });
+  for (const { set, changes } of effective)
+    await writePins(quietRequest, set, changes, { isDryRun: true }).catch(explainRefusal);
   for (const plan of effective) {
     await writePins(session.request, plan.set, plan.changes);
     for (const [{ revision }, names] of Map.groupBy(
@@ -59,6 +61,13 @@ export async function pinBoards(
   if (left.length > 0) io.err(`Note: ${absence}\n`);
   if (flags.boards !== undefined || flags.allBoards)
     io.err("Note: boards that join, or get these labels later, are not pinned\n");
+}
+
+/** The user has not written the annotation that the refusal names. */
+function explainRefusal(error: unknown): never {
+  const { field, message } = findCause(error, "FieldValueForbidden") ?? {};
+  if (message === undefined || !field?.includes(pinnedBoards.key)) throw error;
+  throw new UsageError(`nothing was pinned: ${message.replace(/^Forbidden: /, "")}`, { cause: error });
 }
 
 /** Names are not checked against the fleet, so that the pin of a removed board can end too. */

@@ -104,7 +104,10 @@ export function createProgressPrinter(
       if (mayBeUndone) return undecided;
       throw new RolloutError((await reportFailure(session, workload, known, pods.unready)) ?? failed);
     }
-    const progress = describeRolloutProgress(target.kind.singular, target.name, workload, subject);
+    const pinned = pods.steps.filter(
+      ({ node, step, why }) => step === "pinned" && why === undefined && !pods.offline.includes(node),
+    );
+    const progress = describeRolloutProgress(target.kind.singular, target.name, workload, subject, pinned.length);
     // The fleet goes on watching a version that has lasted, but the command does not wait for that.
     const isOnlyWatched = progress.done && known?.hasLasted === true && known.approval === undefined;
     const wait = known === undefined || isOnlyWatched ? undefined : formatWaitReason(known);

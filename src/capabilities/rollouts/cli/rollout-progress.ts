@@ -43,13 +43,14 @@ export function isGenerationObserved(object: PlainObject): boolean {
 
 /**
  * Returns a progress line, and whether the rollout is complete. Throws `RolloutError` if it is stuck. `subject` names the
- * workload in the line.
+ * workload in the line. The status counts `pinned` boards as updated, and the line leaves them out.
  */
 export function describeRolloutProgress(
   kind: string,
   name: string,
   object: PlainObject,
   subject = `${kind} "${name}"`,
+  pinned = 0,
 ): { done: boolean; line: string } {
   const { spec, status } = workloadSchema.parse(object);
   if (!isGenerationObserved(object)) return { done: false, line: `Waiting for ${kind} spec update to be observed...` };
@@ -75,7 +76,7 @@ export function describeRolloutProgress(
   if (updated < wanted - partition)
     return {
       done: false,
-      line: `${waiting} ${updated} out of ${wanted - partition} ${kind === "project" ? pods : "new pods"} have been updated...${why}`,
+      line: `${waiting} ${Math.max(0, updated - pinned)} out of ${wanted - partition - pinned} ${kind === "project" ? pods : "new pods"} have been updated...${why}`,
     };
   if (kind === "deployment" && status.replicas > updated)
     return { done: false, line: `${waiting} ${status.replicas - updated} old replicas are pending termination...` };

@@ -19,7 +19,7 @@ import {
 } from "../contract/annotations.ts";
 import { stopRequestAnnotation } from "../contract/not-now-names.ts";
 import { unreadablePinsWarnings } from "../contract/pins/describe-pins.ts";
-import { copyMark, turnOrder } from "../contract/projects/membership.ts";
+import { copyMark, turnOrder, valuesSince } from "../contract/projects/membership.ts";
 import { projectResource } from "../contract/projects/project.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { trialAnnotation } from "../contract/trial.ts";
@@ -64,6 +64,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     copyMark.key,
     buildsAnnotation,
     changedValuesAnnotation,
+    valuesSince.key,
     digestAnnotation,
     failureAnnotation,
     fateAnnotation,

@@ -11,6 +11,7 @@ import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { dependencyWaitReason } from "#api/rules/pod-health.ts";
 import { readWorkloadState } from "#api/rules/workload-state.ts";
 import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { podTargets } from "#api/services/pod-targets.ts";
 import { findProjectOf, readStoredRevisions } from "#capabilities/rollouts/contract/history/read-history.ts";
 import { findRevisionOfVersion } from "#capabilities/rollouts/contract/pins/choose-revisions.ts";
 import { projectVersionOf } from "#capabilities/rollouts/contract/projects/board-copies.ts";
@@ -19,6 +20,7 @@ import { readOverview } from "#cli/objects/get-applications.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { textTable } from "#cli/output.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts";
 import { findAppliedFile } from "../../contract/same-name.ts";
@@ -216,7 +218,7 @@ function describeContainers(
       ...(pod === undefined ? withoutPod : describeState(pod, name, nowMs)),
       Board: pod?.spec.nodeName ?? "",
       ...describePin(workload, pod),
-      Ports: name === readMainService(workload) ? formatPorts(workload, services) : "",
+      Ports: name === readMainService(workload) ? formatPorts(workload, pod, services) : "",
     })),
   );
 }
@@ -244,6 +246,7 @@ function describeState(pod: Pod, container: string, nowMs: number) {
 }
 
 const portSchema = z.object({
+  name: z.string().default(""),
   protocol: z.string().default("TCP"),
   port: z.number().optional(),
   nodePort: z.number().optional(),
@@ -254,10 +257,18 @@ const portSchema = z.object({
 });
 const portsSchema = z.object({ type: z.string().optional(), ports: z.array(portSchema).default([]) });
 
-/** Formats the published ports as Docker does. They are ports of the containers, or of Services. */
-function formatPorts({ service, containers }: DataWorkload, services: readonly PlainObject[]): string {
-  const specs = services.filter(({ metadata }) => metadata.labels?.[appNameLabel] === service).map(({ spec }) => spec);
-  const texts = [...containers, ...specs].flatMap((each) => {
+/** Formats the published ports as Docker does. They are ports of the containers, or of Services, in the pod's revision. */
+function formatPorts(workload: DataWorkload, pod: Pod | undefined, services: readonly PlainObject[]): string {
+  const targets = pod && podTargets.read(pod).value;
+  const specs = services
+    .filter(({ metadata }) => metadata.labels?.[appNameLabel] === workload.service)
+    .map(({ metadata: { name = "" }, spec }) => {
+      const { type, ports } = portsSchema.parse(spec);
+      const own = ownValue(targets, name);
+      const served = own && ports.map((port) => ({ ...port, targetPort: ownValue(own, port.name) }));
+      return { type, ports: served?.filter(({ targetPort }) => targetPort !== undefined) ?? ports };
+    });
+  const texts = [...(pod?.spec.containers ?? workload.containers), ...specs].flatMap((each) => {
     const { type, ports } = portsSchema.parse(each);
     return ports.flatMap(({ protocol, port, nodePort, targetPort, hostIP, hostPort, containerPort }) => {
       const published = hostPort ?? (type === "LoadBalancer" ? port : nodePort);

@@ -3,13 +3,13 @@
 import type { ControllerRevision } from "#api/kinds/apps/controller-revision.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { listObjects } from "#api/requests/plain-objects.ts";
-import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
 import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
 import { failureAnnotation, templateHashLabel } from "#api/rules/deployment/names.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { revisionsOf, type WorkloadRevision } from "#api/rules/workload-revisions.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { valuesSince } from "../projects/membership.ts";
 import { listGlobalServices, type ProjectRevision, readProjectRevision } from "../projects/revisions.ts";
 import type { HistoryEntry } from "./revision-history.ts";
 import { listTemplateChanges } from "./template-changes.ts";
@@ -93,7 +93,8 @@ export async function addServiceChanges(
       const old = findIn(before, service);
       const next = findIn(own, service);
       const isKnown = next !== undefined && (verb === "added" || (old !== undefined && old.uid !== next.uid));
-      const values = old && next?.annotations[changedValuesAnnotation];
+      const since = valuesSince.read({ metadata: { annotations: next?.annotations } }).value;
+      const values = old && since?.[mapServices(before).get(service)?.version ?? ""];
       const details = isKnown ? listTemplateChanges(old?.template, next.template, values, "compose").join(", ") : "";
       return verb === "added" ? `${service} added${details && `: ${details}`}` : `${service}: ${details || "changed"}`;
     };

@@ -12,6 +12,7 @@ import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { SendRequest } from "#api/send-request.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { type BrokenServices, partsOf, readBrokenServices, serviceOfPod } from "../projects/board-copies.ts";
+import { readAppliedDigest } from "../projects/membership.ts";
 import { type Project, projectResource } from "../projects/project.ts";
 import {
   listGlobalServices,
@@ -20,7 +21,7 @@ import {
   projectAsSet,
 } from "../projects/revisions.ts";
 import { listProjectRevisions } from "./project-history.ts";
-import { listStoredRevisions } from "./read-history.ts";
+import { listStoredRevisions, readRolloutStatus } from "./read-history.ts";
 
 export interface ProjectView {
   /** Undefined before the first revision, and without global services. */
@@ -51,10 +52,19 @@ export function createProjectReader(send: SendRequest): (object: PlainObject) =>
     const workloads = await listServices(send, project);
     const find = (kind: string, name: string) =>
       workloads.find((each) => each.kind === kind && each.metadata.name === name);
-    const unapplied = listUnappliedServices(project, find);
+    const differing = listUnappliedServices(project, find);
+    // The fleet's undo writes the services before the Project, and so looks like an interrupted apply for a moment.
+    const mayBeUndo = differing.length > 0 && sameJson(current?.applied.services, spec.services);
+    const rollout = mayBeUndo ? await readRolloutStatus(send, object) : undefined;
+    const isUndo = rollout?.phase === "Stopped" || rollout?.undoing !== undefined;
+    const good = isUndo ? revisions.filter(({ version }) => version === rollout.good) : [];
+    const putBack = good
+      .flatMap(({ applied }) => applied.services)
+      .filter(({ kind, name, digest }) => readAppliedDigest(find(kind, name) ?? object) === digest);
+    const unapplied = differing.filter((name) => !putBack.some((each) => each.name === name));
     const set = current && listGlobalServices(current.template).length > 0 ? projectAsSet(project) : undefined;
     const isSeen = set === undefined || (status.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-    const isMade = unapplied.length === 0 && current !== undefined && isMadeOf(current, project, workloads);
+    const isMade = differing.length === 0 && current !== undefined && isMadeOf(current, project, workloads);
     const isPending = !isSeen || !isMade;
     return { set, revisions, current, workloads, unapplied, isMade, isPending, broken: readBrokenServices(project) };
   };

@@ -28,3 +28,14 @@ it("names an updated image, and not the annotation that records the update", () 
   };
   expect(listTemplateChanges(buildTemplate({}), updated, undefined)).toEqual(["image web:1 -> web:2"]);
 });
+
+it("names another volume of a Compose service once, by the file's key", () => {
+  const withVolume = (name: string) => ({
+    metadata: { annotations: { "bramble.io/per-board-claims": name, "bramble.io/fill-from-image": name } },
+    spec: {
+      containers: [{ name: "main", image: "web:1", volumeMounts: [{ name, mountPath: "/data" }] }],
+      volumes: [{ name, persistentVolumeClaim: { claimName: name } }],
+    },
+  });
+  expect(listTemplateChanges(withVolume("data"), withVolume("dta"), undefined, "compose")).toEqual(["volumes changed"]);
+});

@@ -3,6 +3,7 @@
 import { isPlainObject } from "#api/meta/schema.ts";
 import { stoppedLabel } from "#api/rules/stopped-workload.ts";
 import { restartedAtKey } from "#api/rules/template-essence.ts";
+import { perBoardClaimsAnnotation } from "#api/rules/volumes/per-board-claims.ts";
 import type { RevisionTemplate } from "#api/rules/workload-revisions.ts";
 import { podTargets } from "#api/services/pod-targets.ts";
 import { ownValue } from "#lib/own-value.ts";
@@ -42,6 +43,8 @@ const composeKeys: Readonly<Record<string, string | null>> = {
   hostAliases: "extra_hosts",
   terminationGracePeriodSeconds: "stop_grace_period",
   [podTargets.key]: "ports",
+  [perBoardClaimsAnnotation]: "volumes",
+  "bramble.io/fill-from-image": "volumes",
 };
 
 /**
@@ -62,7 +65,7 @@ export function listTemplateChanges(
     ];
   const differences = findDifferences([], before, after);
   const shown = differences.filter(({ path }) => !hiddenKeys.includes(path.at(-1)));
-  const fields = words === "compose" ? shown.flatMap(toComposeKey) : shown;
+  const fields = words === "compose" ? mergeVolumes(shown.flatMap(toComposeKey)) : shown;
   // The keys are unknown for a moment, until the leader has noted them on the revision.
   const values = changedValues ?? (differences.length > 0 && fields.length === 0 ? "changed" : undefined);
   const texts = [...new Set(fields.map((each) => describeDifference(each, containers.length > 1)))];
@@ -81,6 +84,12 @@ function toComposeKey(difference: Difference): Difference | [] {
   if (key === null) return [];
   // A service's only container is not named, so its `volumes` and those of the pod become one text.
   return { ...difference, path: isOfContainer ? [top, list, container, key] : [key] };
+}
+
+/** One mount shows in several fields, of which some are added and others removed. */
+function mergeVolumes(differences: readonly Difference[]): readonly Difference[] {
+  const others = differences.filter(({ path }) => path.at(-1) !== "volumes" || path.at(-2) === "env");
+  return others.length === differences.length ? others : [...others, { path: ["volumes"], before: {}, after: {} }];
 }
 
 function findDifferences(path: readonly string[], before: unknown, after: unknown): readonly Difference[] {

@@ -50,6 +50,12 @@ const turnAnnotation = "bramble.io/turn";
 /** `ends` are uids. It is written before any of them is deleted. */
 export const turnOrder = defineJsonAnnotation(turnAnnotation, z.object({ ends: z.array(z.string()) }));
 
+/**
+ * Set by the fleet on a revision of a service: the keys of values that differ from each version that it has followed.
+ * `bramble.io/changed-values` has only the last of these, which is the failed version after an undo.
+ */
+export const valuesSince = defineJsonAnnotation("bramble.io/values-since", z.record(z.string(), z.string()));
+
 /** Returns the key of the Project that an applied object's label names. */
 export function listProjectKeys({ metadata }: Marked): string[] {
   const name = metadata.labels?.[composeProjectLabel];

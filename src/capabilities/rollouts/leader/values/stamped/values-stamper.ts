@@ -16,6 +16,7 @@ import { PodWriter } from "#controllers/pod-writer.ts";
 import { canonicalJson } from "#lib/canonical-json.ts";
 import { messageOf } from "#lib/errors.ts";
 import { stampsValues, valuesDifferAnnotation } from "../../../contract/annotations.ts";
+import { appliedAnnotation, valuesSince } from "../../../contract/projects/membership.ts";
 import { type RolloutState, type RolloutStatus, rolloutStateResource } from "../../../contract/rollout-state.ts";
 import {
   copiedFrom,
@@ -261,9 +262,18 @@ export class ValuesStamper {
     const text = describeChangedKeys(listStampedUses(newest.template(), record), valuesIn(previous), valuesIn(newest));
     const { metadata } = newest.object;
     const noted = metadata.annotations?.[changedValuesAnnotation];
+    const isService = workload.metadata.annotations?.[appliedAnnotation] !== undefined;
+    const earlier = valuesSince.read(newest.object).value ?? {};
+    const isNoted = text === (noted ?? "") && (!isService || text === (earlier[previous.version] ?? ""));
     // Once the revision directly before it is deleted, the comparison is with an older one, and must not replace the note.
-    if (text === (noted ?? "") || (noted !== undefined && previous.number < newest.number - 1)) return;
-    const annotations = { [changedValuesAnnotation]: text || null };
+    if (isNoted || (noted !== undefined && previous.number < newest.number - 1)) return;
+    const since = Object.entries({ ...earlier, [previous.version]: text }).filter(
+      ([version, keys]) => keys !== "" && view.revisions.some((each) => each.version === version),
+    );
+    const annotations = {
+      [changedValuesAnnotation]: text || null,
+      ...(isService && valuesSince.entry(Object.fromEntries(since))),
+    };
     await this.#context.client.mergePatch(newest.resource, metadata, { metadata: { annotations } }, signal);
   }
 
