@@ -377,9 +377,11 @@ it("keeps a replicated service with a port of its board until that board's turn 
     api: { image: "v1", ports: ["81:80"] },
   });
   const countOwn = async () => (await fleet.boards()).filter((board) => /web=v2/.test(board)).length;
+  const [first] = await readCentral();
   await up(global("crashes"));
-  await until("it gives way", async () => (await readCentral()).length === 0);
-  await until("it is back", async () => (await readCentral()).length === 1);
+  await until("it has given way, and is back", async () =>
+    (await readCentral()).some(({ metadata }) => metadata.uid !== first?.metadata.uid),
+  );
   await fleet.small.pass(15_000);
 
   const [central] = await readCentral();
