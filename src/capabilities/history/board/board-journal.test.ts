@@ -150,6 +150,29 @@ it("keeps power cuts apart that follow each other, and gives a common one the bo
   ]);
 });
 
+it.each([
+  { outages: "only its own outage is recorded", ownEndedAgoMs: 20_000, absent: [] },
+  { outages: "the power cut is recorded as outages too", ownEndedAgoMs: 9000, absent: ["barn", "shed"] },
+])("counts a board in a power cut just after an outage of its own, if $outages", async ({ ownEndedAgoMs, absent }) => {
+  const { fleet, start, told } = await openSite();
+  const names = ["barn", "shed"];
+  for (const name of names) {
+    const board = await start(name, "a");
+    await board.connect();
+    await board.cutPower();
+  }
+  await fleet.pass(600);
+  const recordOutage = (id: string, board: string, agoMs: number, lastedMs: number) =>
+    fleet.run.history.record({ id, type: "absence", title: `${board} is offline`, boards: [board], agoMs, lastedMs });
+  recordOutage("own", "shed", 300_000 + ownEndedAgoMs, 300_000);
+  for (const name of absent) recordOutage(name, name, 8000, 8000);
+  const boards = await Promise.all(names.map((name) => start(name, "b")));
+  await Promise.all(boards.map(({ connect }) => connect()));
+  expect((await told()).filter((line) => line.includes("loss of power"))).toEqual([
+    expect.stringMatching(/^2 boards started after a loss of power \| barn, shed\./),
+  ]);
+});
+
 it("hands in once what happened while it was cut off, with right times despite its clock", async () => {
   const { fleet, counts, start } = await openSite();
   const first = await start("shed", "a");

@@ -9,12 +9,14 @@ import type { StoredEntry } from "../record/stored-entry.ts";
 const gapMsMax = 5 * 60_000;
 /** Boards on one power line go offline within this time of each other, and start within it. */
 const spreadMsMax = 30_000;
+/** A board starts before it connects, but the end of its absence may be dated this much too early. */
+const endErrorMsMax = 10_000;
 const namesMax = 10;
 
 /** `entries` are oldest first. A group stands at the place of its first entry, and has that one's id. */
 export function groupEntries(entries: readonly StoredEntry[]): StoredEntry[] {
   const absences = entries.filter(({ type, count }) => type === "absence" && count === 1);
-  const findLossMs = memoize((boot: StoredEntry) => absences.find((absence) => covers(absence, boot))?.startMs);
+  const findLossMs = memoize((boot: StoredEntry) => absences.findLast((absence) => covers(absence, boot))?.startMs);
   const groups: { readonly first: StoredEntry; readonly all: StoredEntry[] }[] = [];
   let recent: StoredEntry[][] = [];
   for (const entry of entries) {
@@ -34,7 +36,7 @@ export function groupEntries(entries: readonly StoredEntry[]): StoredEntry[] {
 
 /** Whether the board has started during this absence, or just at its end. */
 function covers({ boards, startMs, lastedMs = Number.POSITIVE_INFINITY }: StoredEntry, boot: StoredEntry): boolean {
-  const isDuring = startMs <= boot.startMs && boot.startMs <= startMs + lastedMs + spreadMsMax;
+  const isDuring = startMs <= boot.startMs && boot.startMs <= startMs + lastedMs + endErrorMsMax;
   return isDuring && boards?.includes(boot.boards?.[0] ?? "") === true;
 }
 
