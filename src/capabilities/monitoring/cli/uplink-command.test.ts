@@ -16,7 +16,7 @@ const records = new Map<string, object>([
   ["b3", count("2027-01", 30)],
 ]);
 
-async function uplink(options: string) {
+async function uplink(options: string, answers: ReadonlyMap<string, object> = records) {
   const test = await TestApi.open();
   for (const [name, site] of Object.entries(sites))
     await test.send("POST", "/api/v1/nodes", { metadata: { name, labels: { [siteLabel]: site } } });
@@ -24,7 +24,7 @@ async function uplink(options: string) {
   const api: ApiTransport = {
     watch: (...given) => real.watch(...given),
     async request(request) {
-      const body = records.get(/(\w+)\/proxy\/uplink$/.exec(request.path)?.[1] ?? "");
+      const body = answers.get(/(\w+)\/proxy\/uplink$/.exec(request.path)?.[1] ?? "");
       return body === undefined ? real.request(request) : { status: 200, body };
     },
   };
@@ -43,6 +43,22 @@ it("has the last month, in which a board without a count is unknown, not 0", asy
   const { out, err } = await uplink("--last-month -o csv=sites");
   expect(out.split("\n").slice(1)).toEqual(["leeds,2026-12,2,2,300,2,0,0,0,0,0,302,0", "york,,2,0,,,,,,,,,", ""]);
   expect(err).toContain("Warning: b3: it has no count for 2026-12");
+});
+
+it("says how many of a site's boards the named ones are", async () => {
+  expect((await uplink("b1 b3")).out).toMatch(/^leeds +1 of 2 +10 B .*\nyork +1 of 2 +30 B /m);
+  expect((await uplink("b1 -o csv=sites")).out.split("\n").slice(1)).toEqual([
+    "leeds,2027-01,2,1,10,1,0,0,0,0,0,11,0",
+    "",
+  ]);
+});
+
+it("shows a board whose clock is in another month, but leaves it out of the sums", async () => {
+  const { out, err } = await uplink("", new Map(records).set("b1", count("2031-05", 500)));
+  expect(out).toMatch(/^b1 +2031-05 +500 B /m);
+  expect(out).toMatch(/^together +50 B /m);
+  expect(out).toMatch(/^leeds +1 of 2 +20 B /m);
+  expect(err).toContain("Warning: b1: it counts for 2031-05, so the sums for 2027-01 leave it out");
 });
 
 it("keeps its list of boards as JSON", async () => {

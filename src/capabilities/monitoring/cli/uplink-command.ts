@@ -38,33 +38,45 @@ export function addUplinkCommand(program: Command, actions: CliActions, io: CliC
     .action(async (named: string[], flags: UplinkFlags) => {
       const { api } = await actions.connect(flags);
       const client = new ApiClient(api);
+      const { items: fleet } = await client.list(nodeResource);
       const nodes = await (named.length === 0
-        ? client.list(nodeResource).then(({ items }) => items)
+        ? fleet
         : Promise.all(Array.from(new Set(named), (name) => client.get(nodeResource, { name }))));
-      const month = flags.lastMonth ? nameLastMonth(io.nowMs()) : undefined;
-      const sites = mapBoardsToSites(nodes);
+      const month = nameMonth(io.nowMs(), flags);
+      const sites = mapBoardsToSites(fleet);
       const boards: BoardUse[] = [];
       await inParallel(nodes, askedAtOnce, async ({ metadata: { name: board } }) => {
-        boards.push({ board, site: sites.get(board)?.name, ...(await askBoard(api, board, month)) });
+        boards.push({ board, site: sites.get(board)?.name, ...(await askBoard(api, board, month, flags)) });
       });
       boards.sort((one, other) => compareNames(one.board, other.board));
-      await io.show(describeUplinks(boards));
+      const fleetSites = fleet.map(({ metadata }) => sites.get(metadata.name)?.name);
+      await io.show(describeUplinks(boards, month, fleetSites));
       for (const { board, problem } of boards)
         if (problem !== undefined) io.err(`Warning: ${board}: ${toOneLine(problem)}\n`);
     });
 }
 
-function nameLastMonth(nowMs: number): string {
-  return new Date(new Date(nowMs).setUTCDate(0)).toISOString().slice(0, 7);
+function nameMonth(nowMs: number, { lastMonth }: UplinkFlags): string {
+  return new Date(lastMonth ? new Date(nowMs).setUTCDate(0) : nowMs).toISOString().slice(0, 7);
 }
 
-/** Without `month`, returns the one that the board counts now. */
-async function askBoard(api: ApiTransport, board: string, month: string | undefined): Promise<Partial<UplinkUse>> {
+/** For this month, returns the count that the board adds to now, even if its clock is in another month. */
+async function askBoard(
+  api: ApiTransport,
+  board: string,
+  month: string,
+  { lastMonth }: UplinkFlags,
+): Promise<Partial<UplinkUse>> {
   try {
     const reply = await api.request({ method: "GET", path: `/api/v1/nodes/${board}/proxy/uplink` });
     const { otherMonths = [], ...current } = uplinkRecordSchema.parse(successBody(reply));
-    const found = [current, ...otherMonths].find((each) => each.month === (month ?? current.month));
-    return found ?? { problem: `it has no count for ${month}` };
+    if (current.month === month) return current;
+    if (lastMonth)
+      return otherMonths.find((each) => each.month === month) ?? { problem: `it has no count for ${month}` };
+    return {
+      ...current,
+      problem: `it counts for ${current.month}, so the sums for ${month} leave it out: check its clock`,
+    };
   } catch (thrown) {
     return { problem: messageOf(thrown) };
   }
@@ -81,15 +93,13 @@ function sum(boards: readonly BoardUse[], figure: (typeof figures)[number]): num
   return parts.length === 0 ? undefined : parts.reduce((total, each) => total + each);
 }
 
-function describeUplinks(boards: readonly BoardUse[]): Answer {
-  const listCounted = (some: readonly BoardUse[]) => some.filter(({ bytes }) => bytes !== undefined);
-  const bySite = Map.groupBy(boards, ({ site }) => site);
-  const sites = Array.from(bySite, ([site, own]) => ({
-    site,
-    own,
-    boards: own.length,
-    countedBoards: listCounted(own).length,
-  }));
+/** `fleetSites` has the site of each board of the fleet, also of those that were not asked. */
+function describeUplinks(boards: readonly BoardUse[], month: string, fleetSites: readonly BoardUse["site"][]): Answer {
+  const counted = boards.filter((each) => each.month === month);
+  const sites = Array.from(new Set(boards.map(({ site }) => site)), (site) => {
+    const own = counted.filter((each) => each.site === site);
+    return { site, own, boards: fleetSites.filter((each) => each === site).length, countedBoards: own.length };
+  });
   sites.sort((one, other) => compareNames(one.site ?? "", other.site ?? ""));
   const shown = figures.filter((figure) => figure !== "saved" || sum(boards, figure));
   const heads = shown.map((figure) => figure.toUpperCase());
@@ -97,11 +107,11 @@ function describeUplinks(boards: readonly BoardUse[]): Answer {
   const boardTable = textTable([
     ["BOARD", "MONTH", ...heads],
     ...boards.map((each) => [each.board, each.month ?? "unknown", ...cells([each])]),
-    ...(listCounted(boards).length > 1 ? [["together", "", ...cells(boards)]] : []),
+    ...(counted.length > 1 ? [["together", "", ...cells(counted)]] : []),
   ]);
   const siteTable = textTable([
     ["SITE", "COUNTED", ...heads],
-    ...sites.map(({ site = "-", own, countedBoards }) => [site, `${countedBoards} of ${own.length}`, ...cells(own)]),
+    ...sites.map(({ site = "-", own, boards: all }) => [site, `${own.length} of ${all}`, ...cells(own)]),
   ]);
   const byteFacts = <Row>(boardsOf: (row: Row) => readonly BoardUse[]) =>
     Object.fromEntries(figures.map((figure) => [`${figure}Bytes`, (row: Row) => sum(boardsOf(row), figure)]));
@@ -119,7 +129,7 @@ function describeUplinks(boards: readonly BoardUse[]): Answer {
       sites: listFacts(
         sites,
         "site",
-        { month: ({ own }) => listCounted(own)[0]?.month },
+        { month: ({ own }) => own[0]?.month },
         "boards",
         "countedBoards",
         byteFacts(({ own }: (typeof sites)[number]) => own),
