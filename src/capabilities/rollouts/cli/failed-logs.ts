@@ -68,8 +68,19 @@ async function printRevisionLogs(rollout: NamedRollout, given: FailedLogsFlags) 
     ),
   );
   const runs = lists.flat().sort((one, other) => one.startMs - other.startMs);
-  await printStoredLogs(session, runs, flags);
-  return runs.length === 0 ? "noLog" : "printed";
+  if (runs.length > 0) {
+    await printStoredLogs(session, runs, flags);
+    return "printed";
+  }
+  // The fleet's copy of the last lines has no boards, containers or times to choose by.
+  const isWhole = [boards.onBoards, given.container, given.search, given.tail].every((each) => each === undefined);
+  const lastLines = isWhole && status?.failures?.find((each) => each.revision === number && each.log)?.log;
+  if (!lastLines) return "noLog";
+  session.io.err(
+    "warning: no board that answers has this log, so these are only its last lines, which the fleet has saved\n",
+  );
+  session.io.out(`${lastLines.trimEnd()}\n`);
+  return "printed";
 }
 
 /** The newest revision that has failed, or that a user has undone. The current one is the last of `revisions`. */

@@ -1,10 +1,13 @@
 import { afterEach, expect, it } from "vitest";
+import type { ApiTransport } from "#api/exchange.ts";
 import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
 import { podSchema } from "#api/kinds/pod.ts";
+import { logRunsPath } from "#protocol/log-runs.ts";
 import { administrator } from "#test/support/apiserver/test-api.ts";
 import { RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { HistoryEntry } from "../contract/history/revision-history.ts";
+import type { RolloutState } from "../contract/rollout-state.ts";
 
 let fleet: RolloutFleet;
 afterEach(() => fleet.small.stop());
@@ -111,6 +114,33 @@ it.each(["DaemonSet", "Deployment"] as const)("keeps the authors and fates of a 
   ]);
   expect(JSON.stringify(await fleet.small.client.get(fleet.resource, web))).not.toContain("mallory");
   expect((await rollout("undo --to-revision 3")).err).toContain("Warning: this revision has failed before");
+});
+
+it("shows the saved last lines of a failed revision while its board does not answer", async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  await fleet.create({ "bramble.io/auto-rollback": "true" });
+  await fleet.setImage("crashes");
+  await fleet.is("Undone");
+  const api = fleet.small.test.api.asTransport(administrator);
+  const request: ApiTransport["request"] = async (asked, signal) => {
+    if (asked.path === logRunsPath("default"))
+      return { status: 200, body: { runs: [], missing: ["b1"], isCut: false } };
+    const reply = await api.request(asked, signal);
+    if (!asked.path.includes("/rolloutstates/")) return reply;
+    // The boards of this fleet have no logs that the leader could save.
+    const state = reply.body as RolloutState;
+    const failures = state.status?.failures?.map((failure) => ({ ...failure, log: "starting\nno such table" }));
+    return { ...reply, body: { ...state, status: { ...state.status, failures } } };
+  };
+  const connect = async () => connectionTo({ watch: (...asked) => api.watch(...asked), request });
+  const logs = (options: string) => brambleCommand(`rollout logs daemonset/web ${options}`, { actions: { connect } });
+  expect(await logs("")).toEqual({
+    code: 0,
+    out: "starting\nno such table\n",
+    err: expect.stringMatching(/logs on b1 are missing.*only its last lines/s),
+  });
+  for (const options of ["--search table", "-c other", "--revision 1"])
+    expect(await logs(options)).toMatchObject({ code: 1, out: "" });
 });
 
 it("keeps the failure of a revision that was stopped and then replaced", async () => {
