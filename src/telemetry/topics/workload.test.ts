@@ -5,7 +5,10 @@ import { autoscalerResource } from "#api/kinds/autoscaling/horizontal-pod-autosc
 import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
 import { jobResource } from "#api/kinds/batch/job.ts";
 import { parseOrRefuse } from "#api/parse-object.ts";
+import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { makeDaemonSet, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { autoscalerTelemetry } from "./autoscaler.ts";
+import { daemonSetTelemetry } from "./daemon-set.ts";
 import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./workload.ts";
 
 const reasonWith = (...conditions: object[]) =>
@@ -110,4 +113,21 @@ it("shows an autoscaler with its bounds, its metrics and what hinders it", () =>
   });
   const expected = { name: "till", min: 1, max: 4, metrics: "cpu: <unknown>/80%", reason: "no metrics" };
   expect(autoscalerTelemetry(autoscaler)).toEqual(expected);
+});
+
+it("begins a DaemonSet's rollout with no board updated, although its status still counts the last one", () => {
+  const plain = makeDaemonSet("kiosk");
+  const counts = { desiredNumberScheduled: 27, updatedNumberScheduled: 27, numberAvailable: 27 };
+  const set = { ...plain, status: { ...plain.status, ...counts } };
+  const boards = Array.from({ length: 27 }, (_, index) => `b${index}`);
+  const withPodsOf = (version: string) => {
+    const pods = boards.map((nodeName) => {
+      const pod = makePod(nodeName, { spec: { nodeName }, status: { phase: "Running", conditions: readyConditions } });
+      return { ...pod, metadata: { ...pod.metadata, labels: { [hashLabel]: version } } };
+    });
+    const targets = boards.map((node) => ({ node }));
+    return daemonSetTelemetry({ set, pods, nodes: [], nowMs: 0, isAway: () => false }, targets);
+  };
+  expect(withPodsOf("earlier")).toMatchObject({ desired: 27, updated: 0, complete: false });
+  expect(withPodsOf(templateHash(set))).toMatchObject({ desired: 27, updated: 27 });
 });
