@@ -52,7 +52,7 @@ describe("on the laptop of a fleet", () => {
 
   it("the doctor points to the fleet", async () => {
     const err = expect.stringMatching(/this machine is no board: .*`bramble doctor --fleet`.*doctor --local`/);
-    expect(await bramble("doctor")).toEqual({ code: 1, out: "", err });
+    expect(await bramble("doctor")).toEqual({ code: 126, out: "", err });
   });
 
   it.each(["--local", "--fix", "--name b4", "-o json"])("doctor %s examines the machine", async (options) => {

@@ -6,12 +6,12 @@ import { type DoctorReport, type Finding, type Severity, withoutNotes } from "#d
 import { UsageError } from "#lib/errors.ts";
 import { listFacts } from "./answer.ts";
 import { type AdministratorFiles, type CliActions, type CliContext, defaultPodCidr } from "./cli-actions.ts";
-import { ExitCode } from "./objects/exit-code.ts";
+import { countsFindings, ExitCode } from "./objects/exit-code.ts";
 import { durationParser, parsePodCidr, parseServiceCidr } from "./option-values.ts";
 import { createOutputOption } from "./output.ts";
 import { addBoardOptions, addKubeconfigOptions, type BoardFlags, toBoardOptions } from "./shared-options.ts";
 
-/** The highest exit code to use. Shells reserve higher ones for signals and for programs that could not start. */
+/** The highest number of findings in an exit code. Shells reserve higher ones for signals and for programs that could not start. */
 const exitCodeMax = 125;
 const severities = ["error", "warning", "note"] as const satisfies readonly Severity[];
 const boardOnly = [
@@ -41,6 +41,7 @@ export function addDoctorCommand(program: Command, actions: CliActions, io: CliC
   const doctor = addBoardOptions(
     program.command("doctor").description("check this board, or the whole fleet, for problems"),
   )
+    .setOptionValue(countsFindings, true)
     .option("--pod-cidr <range>", "address range of pods, if the board has no fleet yet", parsePodCidr, defaultPodCidr)
     .option("--service-cidr <range>", "the same of Services", parseServiceCidr, defaultServiceCidr)
     .option("--fix", "apply safe fixes, show them, and check again", false)

@@ -40,18 +40,18 @@ import { createEmptyProgram } from "./run-command.ts";
 import { buildStandaloneProgram } from "./standalone-commands.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
 
-/** Runs the command in `args`. Throws on every error, and never exits the process. `begin` is called once the call is understood. */
+/** Runs the command in `args`. Throws on every error, and never exits the process. */
 export async function runProgram(
   args: readonly string[],
   actions: CliActions,
   io: CliContext,
   lists: CommandLists,
-  begin: (program: Command, command: Command) => void,
+  addHooks: (program: Command) => void,
 ): Promise<void> {
   const program =
     (await buildStandaloneProgram(findCommandWord(args), actions, io, lists.loadKinds)) ??
     buildProgram(actions, io, await lists.loadSets(), await lists.loadKinds());
-  program.hook("preAction", begin);
+  addHooks(program);
   const ordered = moveLeadingOptions(program, args);
   const run = () => runWithLocalHint(program, ordered, actions);
   return withNamespaceHint(program, ordered, sessionOpener(actions, io), run);

@@ -6,7 +6,15 @@ import type { CliActions } from "./cli-actions.ts";
 import type { CommandLists } from "./command-set.ts";
 import { type ProcessContext, withEscapedOutput } from "./escape-output.ts";
 import { explainMissingRoot } from "./needs-root.ts";
-import { ExitCode, failedCode, givesVerdict, RolloutError, wrongCallCode } from "./objects/exit-code.ts";
+import {
+  countsFindings,
+  ExitCode,
+  failedCode,
+  givesVerdict,
+  RolloutError,
+  uncountedCode,
+  wrongCallCode,
+} from "./objects/exit-code.ts";
 import { buildRunProgram } from "./run-command.ts";
 
 /**
@@ -21,14 +29,18 @@ export async function runCli(
 ): Promise<number> {
   const io = withEscapedOutput(context);
   let errorCode = wrongCallCode;
-  const begin = (_: Command, command: Command) => {
-    io.selectFormat(command.getOptionValue("output"));
-    if (!command.getOptionValue(givesVerdict)) errorCode = failedCode;
-  };
+  const addHooks = (program: Command) =>
+    program
+      .hook("preSubcommand", (_, command) => {
+        if (command.getOptionValue(countsFindings)) errorCode = uncountedCode;
+      })
+      .hook("preAction", (_, command) => {
+        io.selectFormat(command.getOptionValue("output"));
+        if (errorCode === wrongCallCode && !command.getOptionValue(givesVerdict)) errorCode = failedCode;
+      });
   try {
-    if (args[0] === "run")
-      await buildRunProgram(actions, io).hook("preAction", begin).parseAsync(args, { from: "user" });
-    else await (await import("./program.ts")).runProgram(args, actions, io, lists, begin);
+    if (args[0] === "run") await addHooks(buildRunProgram(actions, io)).parseAsync(args, { from: "user" });
+    else await (await import("./program.ts")).runProgram(args, actions, io, lists, addHooks);
     return 0;
   } catch (error) {
     if (io.signal.aborted && isCausedBy(error, io.signal.reason)) return 0;

@@ -41,3 +41,9 @@ it("shows whose a token is, or why it is refused", async () => {
   expect(refused.code).not.toBe(0);
   expect(refused.err).toContain("the token is refused: it expired");
 });
+
+it("ends with 1 for a refused token, after the whole answer in JSON", async () => {
+  const report = { providers: [], token: { refusal: "it expired" } };
+  const { code, out } = await bramble("sign-in --token x -o json", report);
+  expect([code, JSON.parse(out)]).toEqual([1, report]);
+});

@@ -77,8 +77,11 @@ export function playLaptopStory(lab: () => Lab, laptop: () => Laptop): void {
     expect(bramble("status")).toMatch(/^The fleet \S+ answers/);
   });
 
-  it.each(["run", "doctor"])("says that `%s` needs a board", (command) => {
+  it.each([
+    ["run", 1],
+    ["doctor", 126],
+  ])("says that `%s` needs a board", (command, code) => {
     const { status, stderr } = laptop().bramble([command]);
-    expect([status, stderr]).toEqual([1, expect.stringMatching(/^bramble: this needs a board with Linux/)]);
+    expect([status, stderr]).toEqual([code, expect.stringMatching(/^bramble: this needs a board with Linux/)]);
   });
 }

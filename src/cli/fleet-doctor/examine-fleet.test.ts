@@ -113,7 +113,7 @@ it("removes its objects after Ctrl-C", async () => {
     await playFleet();
   };
   const { code, out, err } = await doctor("", { meanwhile, interruption: keys.signal });
-  expect([code, out, made.length, await remains()]).toEqual([1, "", 4, []]);
+  expect([code, out, made.length, await remains()]).toEqual([126, "", 4, []]);
   expect(err).toContain("bramble: interrupted");
 });
 
@@ -146,9 +146,10 @@ it.each([
   ["doctor --fleet --fix", "cannot be used with"],
   ["doctor --kubeconfig admin.yaml", "--kubeconfig needs --fleet"],
   ["doctor --fleet --timeout soon", "is not a duration"],
-])("refuses %s", async (words, message) => {
+  ["doctor --fxi", "unknown option"],
+])("refuses %s with a code that is no number of findings", async (words, message) => {
   expect(await brambleCommand(words, {})).toMatchObject({
-    code: expect.toBeOneOf([1, 2]),
+    code: 126,
     err: expect.stringContaining(message),
   });
 });

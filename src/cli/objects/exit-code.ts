@@ -7,6 +7,11 @@ export const wrongCallCode = 2;
 /** An option value for commands whose `failedCode` is a verdict. Their other errors end with `wrongCallCode`. */
 export const givesVerdict = "givesVerdict";
 
+/** An option value for a command that ends with the number of its findings, and so needs another code for its errors. */
+export const countsFindings = "countsFindings";
+/** A shell gives this code to a program that it could not run. */
+export const uncountedCode = 126;
+
 /** The verdict that a rollout has failed, or has not ended in the time that it was given. */
 export class RolloutError extends UsageError {}
 

@@ -64,5 +64,5 @@ it.each([
 ])("refuses %s", async (words, message) => {
   const { code, err } = await (await openCommand())(`history ${words}`);
   expect(err).toContain(message);
-  expect(code).not.toBe(0);
+  expect(code).toBe(words.startsWith("--since") ? 2 : 1);
 });

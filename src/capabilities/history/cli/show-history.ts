@@ -10,17 +10,15 @@ import { findNamedApplication } from "#cli/objects/named-application.ts";
 import type { PlaceFlags } from "#cli/objects/object-options.ts";
 import { ObjectSession } from "#cli/objects/object-session.ts";
 import { ElsewhereError } from "#cli/objects/other-namespace.ts";
-import { parseUserDate } from "#cli/option-values.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { createSender } from "#client/reply.ts";
-import { parseDurationMs } from "#lib/duration-text.ts";
 import { UsageError } from "#lib/errors.ts";
 import { type HistoryFilter, readHistory } from "../contract/read-history.ts";
 import { listHistoryNotes } from "../contract/wording.ts";
 import { formatHistory } from "./history-text.ts";
 
 export interface HistoryFlags extends PlaceFlags {
-  readonly since: string;
+  readonly since: { readonly text: string; readonly value: NonNullable<HistoryFilter["since"]> };
 }
 
 const boardPattern = /^(?:board|node)s?\/([^/]+)$/;
@@ -37,14 +35,14 @@ export async function showHistory(
   subject: string | undefined,
   flags: HistoryFlags,
 ): Promise<void> {
-  const since = parseSince(flags.since);
+  const since = flags.since.value;
   const fleet = await actions.connect(flags);
   const send = createSender(fleet.api);
   const filter = subject === undefined ? { namespace: flags.namespace } : await findSubject(fleet, io, subject, flags);
   const page = await readHistory(send, { ...everything, ...filter, since });
   await io.show({
     text: formatHistory(page.entries),
-    ifEmpty: `Nothing was recorded ${"time" in since ? "since" : "in the last"} ${flags.since}.\n`,
+    ifEmpty: `Nothing was recorded ${"time" in since ? "since" : "in the last"} ${flags.since.text}.\n`,
     items: listFacts(
       page.entries,
       "startsAt",
@@ -68,15 +66,6 @@ export async function showHistory(
     json: page.entries,
   });
   for (const note of listHistoryNotes(page)) io.err(`Warning: ${note}\n`);
-}
-
-function parseSince(text: string): NonNullable<HistoryFilter["since"]> {
-  const durationMs = parseDurationMs(text);
-  if (durationMs !== undefined) return { seconds: durationMs / 1000 };
-  const date = parseUserDate(text);
-  if (date === undefined)
-    throw new UsageError(`--since ${JSON.stringify(text)} is no time: write 90m, 7d, 2027-05-01 or 2027-05-01T20:00`);
-  return { time: date.toISOString() };
 }
 
 /** A board, a site or an application that no longer exists is found by its entries. */
