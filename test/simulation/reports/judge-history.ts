@@ -112,7 +112,7 @@ function startsWith({ fromMs, mayHaveBegunEarlier }: Claim, outage: Span, truth:
   return (
     outage.fromMs <= fromMs + bounds.errorMs &&
     fromMs <= outage.toMs + bounds.errorMs &&
-    wasUnwatched(outage.fromMs, truth)
+    (wasUnwatched(outage.fromMs, truth) || truth.terms.some((term) => isNear(term.fromMs, outage.fromMs)))
   );
 }
 

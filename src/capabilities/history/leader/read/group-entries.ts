@@ -16,7 +16,12 @@ const namesMax = 10;
 /** `entries` are oldest first. A group stands at the place of its first entry, and has that one's id. */
 export function groupEntries(entries: readonly StoredEntry[]): StoredEntry[] {
   const absences = entries.filter(({ type, count }) => type === "absence" && count === 1);
-  const findLossMs = memoize((boot: StoredEntry) => absences.findLast((absence) => covers(absence, boot))?.startMs);
+  // A board's own absence may have begun before that of its site.
+  const findLossMs = memoize(
+    (boot: StoredEntry) =>
+      (absences.find((each) => covers(each, boot, 0)) ?? absences.findLast((each) => covers(each, boot, endErrorMsMax)))
+        ?.startMs,
+  );
   const groups: { readonly first: StoredEntry; readonly all: StoredEntry[] }[] = [];
   let recent: StoredEntry[][] = [];
   for (const entry of entries) {
@@ -34,9 +39,13 @@ export function groupEntries(entries: readonly StoredEntry[]): StoredEntry[] {
   return groups.map(({ first, all }) => (all.length === 1 ? first : joinEntries(first, all)));
 }
 
-/** Whether the board has started during this absence, or just at its end. */
-function covers({ boards, startMs, lastedMs = Number.POSITIVE_INFINITY }: StoredEntry, boot: StoredEntry): boolean {
-  const isDuring = startMs <= boot.startMs && boot.startMs <= startMs + lastedMs + endErrorMsMax;
+/** Whether the board has started during this absence, or within `laterMs` after it. */
+function covers(
+  { boards, startMs, lastedMs = Number.POSITIVE_INFINITY }: StoredEntry,
+  boot: StoredEntry,
+  laterMs: number,
+): boolean {
+  const isDuring = startMs <= boot.startMs && boot.startMs <= startMs + lastedMs + laterMs;
   return isDuring && boards?.includes(boot.boards?.[0] ?? "") === true;
 }
 
