@@ -150,6 +150,24 @@ it("keeps power cuts apart that follow each other, and gives a common one the bo
   ]);
 });
 
+it("keeps the boots of a site apart if one of its boards had lost its power long before", async () => {
+  const { fleet, start, told } = await openSite();
+  const names = ["barn", "shed"];
+  for (const name of names) {
+    const board = await start(name, "a");
+    await board.connect();
+    await board.cutPower();
+  }
+  await fleet.pass(600);
+  const recordOutage = (id: string, boards: string[], agoMs: number) =>
+    fleet.run.history.record({ id, type: "absence", title: `${id} is offline`, boards, agoMs, lastedMs: agoMs + 5000 });
+  recordOutage("shed", ["shed"], 300_000);
+  recordOutage("site", names, 100_000);
+  const boards = await Promise.all(names.map((name) => start(name, "b")));
+  await Promise.all(boards.map(({ connect }) => connect()));
+  expect((await told()).filter((line) => line.includes("loss of power"))).toHaveLength(2);
+});
+
 it.each([
   { outages: "only its own outage is recorded", ownEndedAgoMs: 20_000, absent: [] },
   { outages: "the power cut is recorded as outages too", ownEndedAgoMs: 9000, absent: ["barn", "shed"] },
