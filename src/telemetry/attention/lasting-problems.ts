@@ -139,7 +139,7 @@ export function trackProblems(
     const firstSeenMs = monotonicMs - (before === undefined ? Math.min(ageMs, endMs) : 0);
     const known = problems.get(key);
     const times =
-      known !== undefined && monotonicMs - (known.goneMs ?? monotonicMs) < findEndMs(key)
+      known !== undefined && monotonicMs - (known.goneMs ?? monotonicMs) < findEndMs(key) && !wasMirage(key, known)
         ? { sinceMs: known.sinceMs, began: known.began, firstSeenMs: known.firstSeenMs }
         : findTimes(key, lost, { sinceMs: monotonicMs - ageMs, firstSeenMs }, view);
     const nodes = [...new Set(all.flatMap(({ node, nodes = [] }) => node ?? nodes))];
@@ -167,6 +167,11 @@ export function trackProblems(
     });
   }
   return problems;
+}
+
+/** A voter that was cut off itself takes boards for absent until it has caught up. */
+function wasMirage(key: string, { began, firstSeenMs, goneMs }: Problem): boolean {
+  return isAbsence(key) && began.mayBeEarlier && goneMs !== undefined && goneMs - firstSeenMs < lastsMs;
 }
 
 /** Dates a new problem. The absence of the `lost` boards began when the last of them left. */

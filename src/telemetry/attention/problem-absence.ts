@@ -1,6 +1,6 @@
 /** Tells a problem that is over from one that its board cannot report. Pure. */
 import type { Sighting } from "../topics/fleet-view.ts";
-import { findReturn, isAbsence, type Problems } from "./lasting-problems.ts";
+import { findReturn, isAbsence, isSiteAway, type Problems } from "./lasting-problems.ts";
 import type { TroubleView } from "./plan.ts";
 
 export interface ProblemView extends Pick<TroubleView, "presence" | "caughtUpMs"> {
@@ -41,6 +41,9 @@ export function findProblemEnd(key: string, boards: readonly string[], view: Pro
   const gone = { ms: goneMs, mayBeEarlier: goneMs < caughtUpMs };
   // A board that was already offline is not back when the problem of its site replaces its own.
   if (key.endsWith(".offline") && boards.some((board) => presence(board).state === "offline")) return undefined;
+  // The board that ended a site's absence may have left again since.
+  if (isSiteAway(key) && returned !== undefined && returned.ms > goneMs)
+    return problem === undefined ? { ms: goneMs, mayBeEarlier: true } : gone;
   if (isAbsence(key)) return returned ?? gone;
   if (!/^(node|claim)\./.test(key) || boards.length !== 1) return gone;
   // Only the board can tell of such a problem, which may have ended at any time of its absence.

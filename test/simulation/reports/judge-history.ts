@@ -68,7 +68,8 @@ export function* judgeAlerts(
     }));
     // Only dates pass from one leader's alerts to the next one's.
     const isExcused = ({ fromMs }: Span) =>
-      truth.clocks.some((step) => step.fromMs > fromMs) && truth.terms.some((term) => term.fromMs > fromMs);
+      truth.clocks.some((step) => step.fromMs > fromMs) &&
+      (doubts.mayHaveBegunEarlier === true || truth.terms.some((term) => term.fromMs > fromMs));
     if (!readings.some((each) => hasHappened(each, truth) || isExcused(each)))
       yield `false alert: ${title}, ${readings.map(describeSpan).join(" or ")}`;
   }
@@ -107,8 +108,11 @@ function listOutages({ boards }: Claim, { outages }: Truth): readonly Span[] {
   return boards.map((board) => outages.of(board)).reduce(intersect);
 }
 
-function startsWith({ fromMs, mayHaveBegunEarlier }: Claim, outage: Span, truth: Truth): boolean {
+function startsWith({ boards, fromMs, mayHaveBegunEarlier }: Claim, outage: Span, truth: Truth): boolean {
   if (!mayHaveBegunEarlier) return isNear(fromMs, outage.fromMs);
+  // A return of a few seconds may have left no sign of life.
+  const hasFlapped = boards.some((board) => truth.outages.of(board).some(({ toMs }) => isNear(toMs, outage.fromMs)));
+  if (hasFlapped && isNear(fromMs, outage.fromMs)) return true;
   return (
     outage.fromMs <= fromMs + bounds.errorMs &&
     fromMs <= outage.toMs + bounds.errorMs &&

@@ -60,7 +60,12 @@ export class TopicJudge {
       } else if (applied === images.first) yield `invented problem: ${title}`;
       else if (topic.includes("/version.")) {
         const firstMs = this.#beganMs.getOrInsert(`${topic} ${title}`, beganMs);
-        if (Math.abs(beganMs - firstMs) > 4_000) yield `changed age: ${title} since ${beganMs} instead of ${firstMs}`;
+        // A leader may be lost before it has told the age to the other voters, or has run long enough to record it.
+        const isUntold =
+          wasUnwatched(firstMs, truth) ||
+          truth.terms.some(({ toMs }) => toMs >= firstMs && toMs < firstMs + bounds.errorMs);
+        if (Math.abs(beganMs - firstMs) > (isUntold ? bounds.startMs : 4_000))
+          yield `changed age: ${title} since ${beganMs} instead of ${firstMs}`;
       }
     }
     // The rest of its site may still follow a board, or it may still follow its site.

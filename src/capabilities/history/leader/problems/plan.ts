@@ -63,7 +63,7 @@ export function planIncidents(before: Incidents, view: IncidentView): IncidentPl
   const steps = Array.from(new Set([...before.keys(), ...view.problems.keys()]), (key): [string, Step] => {
     const problem = view.problems.get(key);
     const isPresent = problem !== undefined && problem.goneMs === undefined;
-    return [key, isPresent ? planPresent(key, problem, before.get(key), view) : planAbsent(key, before.get(key), view)];
+    return [key, isPresent ? planPresent(key, problem, before, view) : planAbsent(key, before.get(key), view)];
   });
   return {
     incidents: new Map(steps.flatMap(([key, { incident }]) => (incident === undefined ? [] : [[key, incident]]))),
@@ -73,7 +73,8 @@ export function planIncidents(before: Incidents, view: IncidentView): IncidentPl
   };
 }
 
-function planPresent(key: string, problem: Problem, known: Incident | undefined, view: IncidentView): Step {
+function planPresent(key: string, problem: Problem, before: Incidents, view: IncidentView): Step {
+  const known = before.get(key);
   const { details, nodes: boards, began } = problem;
   const isApart = known?.ended !== undefined && isAbsence(key) && known.count === 1 && known.turn < outagesApartMax;
   const continued = isApart ? undefined : known;
@@ -91,7 +92,8 @@ function planPresent(key: string, problem: Problem, known: Incident | undefined,
     const incident = { ...known, boards, isCritical, isInherited: false };
     return isCritical === known.isCritical ? { incident } : { incident, draft: toDraft(incident) };
   }
-  const againMs = Math.max(findUntoldMs(key, problem, view) + lastsMs, view.startedMs + startMs) - view.monotonicMs;
+  const againMs =
+    Math.max(findUntoldMs(key, problem, before, view) + lastsMs, view.startedMs + startMs) - view.monotonicMs;
   if (againMs > 0) return { incident: known, againMs };
   const count = (continued?.count ?? 0) + 1;
   const incident = {
@@ -109,9 +111,16 @@ function planPresent(key: string, problem: Problem, known: Incident | undefined,
 }
 
 /** Returns since when no entry tells of the problem. A board may come back a little later than the rest of its site. */
-function findUntoldMs(key: string, { began, nodes: [board = ""] }: Problem, { problems }: IncidentView): number {
+function findUntoldMs(
+  key: string,
+  { began, nodes: [board = ""] }: Problem,
+  told: Incidents,
+  { problems }: IncidentView,
+): number {
   if (!key.endsWith(".offline")) return began.ms;
-  const site = problems.entries().find(([other, { nodes }]) => isSiteAway(other) && nodes.includes(board));
+  const site = problems
+    .entries()
+    .find(([other, { nodes }]) => isSiteAway(other) && told.has(other) && nodes.includes(board));
   return Math.max(began.ms, site?.[1].goneMs ?? began.ms);
 }
 

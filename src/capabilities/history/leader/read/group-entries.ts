@@ -16,18 +16,24 @@ const namesMax = 10;
 /** `entries` are oldest first. A group stands at the place of its first entry, and has that one's id. */
 export function groupEntries(entries: readonly StoredEntry[]): StoredEntry[] {
   const absences = entries.filter(({ type, count }) => type === "absence" && count === 1);
-  // A board's own absence may have begun before that of its site.
-  const findLossMs = memoize(
-    (boot: StoredEntry) =>
-      (absences.find((each) => covers(each, boot, 0)) ?? absences.findLast((each) => covers(each, boot, endErrorMsMax)))
-        ?.startMs,
-  );
+  const findLossMs = memoize((boot: StoredEntry) => {
+    // A board's own absence may have begun before that of its site, whose entry may also span a short return.
+    const absence =
+      absences.find((each) => covers(each, boot, 0)) ?? absences.findLast((each) => covers(each, boot, endErrorMsMax));
+    return absence && Math.max(absence.startMs, boot.startMs - (boot.offMsMax ?? Number.POSITIVE_INFINITY));
+  });
+  /** When the same last happened to each board. Its next start has another cause than all that began before that. */
+  const lastMs = new Map<string, number>();
   const groups: { readonly first: StoredEntry; readonly all: StoredEntry[] }[] = [];
   let recent: StoredEntry[][] = [];
   for (const entry of entries) {
     recent = recent.filter((group) => entry.startMs - (group.at(-1)?.startMs ?? 0) <= gapMsMax);
     const isShared = entry.count === 1 && entry.shared !== undefined;
-    const group = recent.findLast((all) => isShared && all.every((other) => haveOneCause(other, entry, findLossMs)));
+    const key = `${entry.boards?.[0]} ${entry.shared}`;
+    const earlierMs = lastMs.get(key) ?? Number.NEGATIVE_INFINITY;
+    lastMs.set(key, entry.startMs);
+    const fits = (other: StoredEntry) => other.startMs > earlierMs && haveOneCause(other, entry, findLossMs);
+    const group = recent.findLast((all) => isShared && all.every(fits));
     if (group !== undefined) {
       group.push(entry);
       continue;
@@ -54,8 +60,7 @@ function haveOneCause(
   later: StoredEntry,
   findLossMs: (boot: StoredEntry) => number | undefined,
 ): boolean {
-  // A board's second start has another cause than its first.
-  if (earlier.shared !== later.shared || earlier.boards?.[0] === later.boards?.[0]) return false;
+  if (earlier.shared !== later.shared) return false;
   if (later.severity === "info") return true;
   // Accidents have one cause only if the boards were down together, from the same time to the same time.
   if (earlier.mayHaveBegunEarlier !== later.mayHaveBegunEarlier) return false;
