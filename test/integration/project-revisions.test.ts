@@ -243,14 +243,27 @@ it("gives a retired service a selector for no board, which its pinned board and 
   await up({ till: "v1" });
   await settles("till=v1", "db=v1 till=v1");
   const { spec, status } = await get("daemonset db");
-  expect([spec.template.spec.nodeSelector, status.numberAvailable]).toEqual([{ "bramble.io/retired": "true" }, 1]);
+  expect([spec.template.spec.nodeName, status.numberAvailable]).toEqual(["retired.bramble.io", 1]);
   expect(await run("rollout undo app/shop")).toContain("db: returns to the project");
   await settles("db=v1 till=v1");
   await up({ till: "v1" });
   await settles("till=v1", "db=v1 till=v1");
   await up({ db: "v1", till: "v1" });
   await settles("db=v1 till=v1");
-  expect([await readNumber(), (await get("daemonset db")).spec.template.spec.nodeSelector]).toEqual([1, undefined]);
+  expect([await readNumber(), (await get("daemonset db")).spec.template.spec.nodeName]).toEqual([1, undefined]);
+});
+
+it("gives a retired service the placement with which it returns", async () => {
+  const deploy = { mode: "global", placement: { constraints: ["node.labels.ring == canary"] } };
+  await up({ db: { image: "v1", deploy }, till: "v1" });
+  await fleet.small.pass(10_000);
+  await run("rollout pin app/shop --board b3");
+  await up({ till: "v1" });
+  await fleet.small.pass(10_000);
+  expect((await get("daemonset db")).spec.template.spec.nodeName).toBe("retired.bramble.io");
+  await up({ db: "v1", till: "v1" });
+  await run("rollout unpin app/shop --board b3");
+  await settles("db=v1 till=v1");
 });
 
 it("keeps a policy that a person has set, where the file has none", async () => {

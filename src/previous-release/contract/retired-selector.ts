@@ -1,25 +1,24 @@
 /**
- * A leader of 0.9.0 knows no Projects, and would start a retired service on all boards. So its DaemonSet has a selector that
- * matches no board, which this release ignores.
+ * A leader of 0.9.0 knows no Projects, and would start a retired service on all boards. So its DaemonSet selects a board that
+ * does not exist, which this release ignores. It does so by `nodeName`, because a change of `nodeSelector` would take that whole
+ * field from the next apply.
  */
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import { memoize } from "#lib/memoize.ts";
 
-/** Set by the fleet in the `nodeSelector` of a global service that has left its project. No board has this label. */
-export const retiredLabel = "bramble.io/retired";
+export const retiredNodeName = "retired.bramble.io";
 
 export function hasRetiredSelector({ spec }: DaemonSet): boolean {
-  return spec.template.spec.nodeSelector?.[retiredLabel] !== undefined;
+  return spec.template.spec.nodeName === retiredNodeName;
 }
 
 export function buildRetiredSelectorPatch(isRetired: boolean): object {
-  return { spec: { template: { spec: { nodeSelector: { [retiredLabel]: isRetired ? "true" : null } } } } };
+  return { spec: { template: { spec: { nodeName: isRetired ? retiredNodeName : null } } } };
 }
 
 export const withoutRetiredSelector = memoize((set: DaemonSet): DaemonSet => {
   if (!hasRetiredSelector(set)) return set;
   const { template } = set.spec;
-  const { nodeSelector: { [retiredLabel]: _, ...nodeSelector } = {}, ...others } = template.spec;
-  const spec = Object.keys(nodeSelector).length === 0 ? others : { ...others, nodeSelector };
+  const { nodeName: _, ...spec } = template.spec;
   return { ...set, spec: { ...set.spec, template: { ...template, spec } } };
 });

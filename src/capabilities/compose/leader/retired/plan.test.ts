@@ -9,7 +9,7 @@ const legacy = {
   apiVersion: "apps/v1",
   kind: "DaemonSet",
   metadata: { name: "legacy", labels: { [appNameLabel]: "legacy" } },
-  spec: { template: { spec: { nodeSelector: { "bramble.io/retired": "true" } } } },
+  spec: { template: { spec: { nodeName: "retired.bramble.io" } } },
 };
 const revision = (number: number, name: string) => ({
   number,

@@ -8,7 +8,7 @@ import type { RevisionTemplate } from "#api/rules/workload-revisions.ts";
 import { podTargets } from "#api/services/pod-targets.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { retiredLabel } from "#previous-release/contract/retired-selector.ts";
+import { retiredNodeName } from "#previous-release/contract/retired-selector.ts";
 import { builtImageAnnotation, contentAnnotation } from "../annotations.ts";
 import { stampAnnotation } from "../values/stamped-copies.ts";
 
@@ -116,7 +116,7 @@ function listParts(value: unknown): ReadonlyMap<string, unknown> | undefined {
 function describeDifference({ path, before, after }: Difference, hasSeveralContainers: boolean): string {
   const verb = before === undefined ? "added" : after === undefined ? "removed" : "changed";
   if (path.at(-1) === restartedAtKey) return after === undefined ? "restart undone" : "restarted";
-  if (path.at(-1) === retiredLabel) return "returns to the project";
+  if (before === retiredNodeName) return "returns to the project";
   if (path.at(-1) === stoppedLabel) return after === undefined ? "started" : "stopped";
   if (path.at(-1) === builtImageAnnotation) return `build ${verb}`;
   const [top, list, container, ...field] = path;
