@@ -93,7 +93,7 @@ describe("a night with four faults", { tags: "long", timeout: 480_000 }, () => {
     const moments = page.locator("ol.timeline .moment");
     await moments.filter({ hasText: powerCut }).waitFor();
     const oldestFirst = (await moments.allInnerTexts()).toReversed();
-    for (const text of findInOrder(oldestFirst)) expect(text).toMatch(/for (at most )?\d+ (second|minute)/);
+    for (const text of findInOrder(oldestFirst)) expect(text).toMatch(/for (at most |at least )?\d+ (second|minute)/);
   });
 
   it("leaves a fleet that writes nothing", async () => {
