@@ -15,18 +15,13 @@ import { inventStory } from "#test/simulation/rehearsal/invent-story.ts";
 import { substitutionsOf } from "#test/simulation/rehearsal/known-faults.ts";
 import { shrink } from "#test/simulation/rehearsal/shrink.ts";
 import type { Step } from "#test/simulation/rehearsal/steps.ts";
-import { Sightings } from "#test/simulation/sometimes.ts";
+import { playSeeds, seedOptions } from "./play-seeds.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const { values } = readArguments(import.meta.filename, 0, {
-  seeds: { type: "string", default: "100" },
-  from: { type: "string", default: "1" },
+  ...seedOptions,
   every: { type: "string", default: "1" },
-  fault: { type: "string" },
-  stop: { type: "boolean", default: false },
   whole: { type: "boolean", default: false },
-  tell: { type: "boolean", default: false },
-  log: { type: "boolean", default: false },
 });
 enableCompileCache(join(import.meta.dirname, "../node_modules/.cache/node"));
 const directory = prepareProcess(values.fault === undefined ? [] : substitutionsOf(String(values.fault)));
@@ -40,32 +35,14 @@ async function play(seed: number, steps: readonly Step[], isTold: boolean) {
   return await rehearse(stage, steps, isTold ? console.log : undefined);
 }
 
-// Expected refusals make hundreds of errors in each story.
-if (!values.log) Error.stackTraceLimit = 0;
-const from = Number(values.from);
-const sightings = new Sightings();
-const failed: number[] = [];
-const usedBefore = process.cpuUsage();
-const cpuSeconds = () => Object.values(process.cpuUsage(usedBefore)).reduce((sum, one) => sum + one) / 1e6;
-let count = 0;
-for (; count < Number(values.seeds) && !(values.stop && failed.length > 0); count += 1) {
-  const seed = from + count * Number(values.every);
+await playSeeds(values, 50, async (seed) => {
   const steps = inventStory(seed, { hasBackups: false, hasUpheavals: true });
   const isTold = values.tell === true || values.log === true;
   if (isTold) console.log(`\nSeed ${seed}:`);
-  const outcome = await play(seed, steps, isTold).catch((cause) =>
-    Promise.reject(new Error(`seed ${seed}`, { cause })),
-  );
-  sightings.add(outcome.sightings);
-  if (count % 50 === 49)
-    console.log(`${count + 1} seeds, ${cpuSeconds().toFixed(0)} s of CPU, ${failed.length} failed`);
-  if (outcome.violation === undefined) continue;
-  failed.push(seed);
-  const shortest = values.whole ? outcome : await shrink(steps, outcome, (fewer) => play(seed, fewer, false));
-  console.log(`\nSeed ${seed} fails (${outcome.violation.harm}):\n${outcomeText(shortest)}\n`);
-}
-for (const [what, times] of [...sightings.counts].sort()) console.log(`${String(times).padStart(6)} ${what}`);
-console.log(
-  `${count} seeds, ${(cpuSeconds() / count).toFixed(2)} s of CPU each; failed: ${failed.join(" ") || "none"}`,
-);
-process.exit(failed.length > 0 ? 1 : 0);
+  const outcome = await play(seed, steps, isTold);
+  if (outcome.violation !== undefined) {
+    const shortest = values.whole ? outcome : await shrink(steps, outcome, (fewer) => play(seed, fewer, false));
+    console.log(`\nSeed ${seed} fails (${outcome.violation.harm}):\n${outcomeText(shortest)}\n`);
+  }
+  return { sightings: outcome.sightings, hasFailed: outcome.violation !== undefined };
+});

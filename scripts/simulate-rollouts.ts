@@ -16,18 +16,13 @@ import { inventStory } from "#test/simulation/rollouts/invent-story.ts";
 import { knownFaults } from "#test/simulation/rollouts/known-faults.ts";
 import type { Outcome } from "#test/simulation/rollouts/play-story.ts";
 import type { Story } from "#test/simulation/rollouts/story.ts";
-import { Sightings } from "#test/simulation/sometimes.ts";
+import { playSeeds, seedOptions } from "./play-seeds.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const { values } = readArguments(import.meta.filename, 0, {
-  seeds: { type: "string", default: "100" },
-  from: { type: "string", default: "1" },
-  fault: { type: "string" },
-  stop: { type: "boolean", default: false },
-  whole: { type: "boolean", default: false },
+  ...seedOptions,
   every: { type: "string", default: "1" },
-  tell: { type: "boolean", default: false },
-  log: { type: "boolean", default: false },
+  whole: { type: "boolean", default: false },
 });
 enableCompileCache(join(import.meta.dirname, "../node_modules/.cache/node"));
 const directory = prepareProcess(values.fault === undefined ? [] : substitutionsOf(String(values.fault), knownFaults));
@@ -52,31 +47,14 @@ async function shorten(seed: number, story: Story, outcome: Outcome): Promise<Ou
   return best.outcome;
 }
 
-// Expected refusals make hundreds of errors in each story.
-if (!values.log) Error.stackTraceLimit = 0;
-const sightings = new Sightings();
-const failed: number[] = [];
-const usedBefore = process.cpuUsage();
-const cpuSeconds = () => Object.values(process.cpuUsage(usedBefore)).reduce((sum, one) => sum + one) / 1e6;
-let count = 0;
-for (; count < Number(values.seeds) && !(values.stop && failed.length > 0); count += 1) {
-  const seed = Number(values.from) + count * Number(values.every);
+await playSeeds(values, 100, async (seed) => {
   const story = inventStory(seed);
   const isTold = values.tell === true || values.log === true;
   if (isTold) console.log(`\nSeed ${seed}:`);
-  const outcome = await play(seed, story, isTold).catch((cause) =>
-    Promise.reject(new Error(`seed ${seed}`, { cause })),
-  );
-  sightings.add(outcome.sightings);
-  if (count % 100 === 99)
-    console.log(`${count + 1} seeds, ${cpuSeconds().toFixed(0)} s of CPU, ${failed.length} failed`);
-  if (outcome.violation === undefined) continue;
-  failed.push(seed);
-  const { lines } = values.whole ? outcome : await shorten(seed, story, outcome);
-  console.log(`\nSeed ${seed} fails (${outcome.violation.harm}):\n${lines.join("\n")}\n`);
-}
-for (const [what, times] of [...sightings.counts].sort()) console.log(`${String(times).padStart(6)} ${what}`);
-console.log(
-  `${count} seeds, ${(cpuSeconds() / count).toFixed(2)} s of CPU each; failed: ${failed.join(" ") || "none"}`,
-);
-process.exit(failed.length > 0 ? 1 : 0);
+  const outcome = await play(seed, story, isTold);
+  if (outcome.violation !== undefined) {
+    const shortest = values.whole ? outcome : await shorten(seed, story, outcome);
+    console.log(`\nSeed ${seed} fails (${outcome.violation.harm}):\n${shortest.lines.join("\n")}\n`);
+  }
+  return { sightings: outcome.sightings, hasFailed: outcome.violation !== undefined };
+});
